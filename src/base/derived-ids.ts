@@ -1,5 +1,7 @@
 // Derives job ids from keys. They are stored in clusters and shared with Python, so they can never change (test/library/vectors.json).
 
+import type { Eventually } from "./eventually.ts";
+
 /** The label of a group's first item and of its summary. Its value is a hash of the list. */
 export const GROUP_LABEL = "pawl-group";
 
@@ -17,9 +19,9 @@ const ESCAPES: readonly Uint8Array[] = Array.from({ length: 256 }, (_, byte) => 
  * Builds a job id from the namespace, type, key and any further parts. An id that is too long is truncated, and ends in "::" and a hash. No
  * part is empty, so no other id contains "::".
  */
-export async function derivedId(...parts: readonly string[]): Promise<string> {
+export function derivedId(...parts: readonly string[]): Eventually<string> {
   const id = parts.map(escaped).join(":");
-  return id.length <= ID_MAX_CHARS ? id : `${id.slice(0, READABLE_CHARS)}::${await sha256(id)}`.slice(0, ID_MAX_CHARS);
+  return id.length <= ID_MAX_CHARS ? id : sha256(id).then((hash) => `${id.slice(0, READABLE_CHARS)}::${hash}`.slice(0, ID_MAX_CHARS));
 }
 
 /** The key from which `derivedId` made this id. Undefined if the id was made in another way, or is truncated. */
@@ -33,7 +35,7 @@ export function keyIn(id: string, namespace: string, type: string): string | und
   }
 }
 
-export function itemId(namespace: string, itemType: string, key: string, at: number): Promise<string> {
+export async function itemId(namespace: string, itemType: string, key: string, at: number): Promise<string> {
   return derivedId(namespace, itemType, key, String(at));
 }
 
@@ -47,7 +49,7 @@ export function groupPrefix(id: string): string {
   return id.slice(0, Math.min(READABLE_CHARS, id.lastIndexOf(":") + 1));
 }
 
-export function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
+export async function summaryId(namespace: string, itemType: string, key: string, summaryType: string): Promise<string> {
   return derivedId(namespace, summaryType, key, "of", itemType);
 }
 

@@ -3,6 +3,7 @@
 // (C3) Once a try may have happened, the outcome of the call is unknown until a try succeeds: a later refusal says nothing of it.
 // (C4) The requests of one change carry one id. Each that follows one that may have happened has a higher number, and stops it (H56).
 //      Where that is known to work, a refusal that has looked for the key does say that nothing happened, despite C3.
+// (C5) A patient caller ends near its patience, or after one try's timeout. If it gives up, its next change first stops what is still out.
 
 import { CALL_HEADER, callHeader } from "../base/call-copies.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
@@ -12,7 +13,8 @@ import { ignoreErrors } from "../base/fallbacks.ts";
 import { limits } from "../limits.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System } from "../system.ts";
-import { failureOf, mayBeTooNew, oldServerRefusal, problemOf } from "./failure.ts";
+import { AbandonedCalls } from "./abandoned-calls.ts";
+import { failureOf, isGatewayRefusal, mayBeTooNew, oldServerRefusal, problemOf } from "./failure.ts";
 import { HedgedTry, hedgingOf, provesNothingDone, type Hedging } from "./hedging.ts";
 import { RetryAfter } from "./retry-after.ts";
 import { CHECK_PATH, watchOf } from "./silence.ts";
@@ -82,9 +84,12 @@ export const worthRetrying: ReadonlySet<ErrorCode> = new Set([
 const UTF8_MAX_BYTES = 3;
 /** A patient caller's pauses stop growing early, so that it finds a new leader soon. */
 const PATIENT_ROUND_MAX = 2;
+/** A change that does nothing. As a later copy of a call, it still stops the earlier ones. */
+const EMPTY_BATCH: ClientCall = { method: "POST", path: "/api/v1/jobs/batch?if_exists=keep", lines: "\n", change: true };
 
 export class Caller {
   private readonly options: CallerOptions;
+  private readonly abandoned = new AbandonedCalls();
   private turn = 0;
   private hasFailed = false;
   private isNewEnough = false;
@@ -131,6 +136,9 @@ export class Caller {
     const key = call.change === true && call.repeatable !== true ? (call.idempotencyKey ?? this.newKey()) : undefined;
     const { system, patienceMs } = this.options;
     const untilMs = patienceMs === undefined ? undefined : system.monotonicMs() + patienceMs;
+    const endMs = untilMs === undefined || call.waitMs !== undefined
+      ? Infinity
+      : untilMs + Math.max(0, limits.clientTimeoutMs - (patienceMs ?? 0)) + silenceLimits.lastTryMs;
     const retryAfter = new RetryAfter(this.options.servers, system);
     let waitedMs = 0;
     const id = call.change === true && this.options.transport.renewal !== undefined ? this.newId() : undefined;
@@ -141,7 +149,7 @@ export class Caller {
     let best: { readonly failure: PawlError; readonly turn: number } | undefined;
     for (let tried = 1; ; tried++) {
       const { turn } = this;
-      const result: T | PawlError = await this.tryOnce(call, sending);
+      const result: T | PawlError = await (tried === 1 ? this.tryInTurn(call, sending) : this.tryUntil(endMs, call, sending));
       if (!(result instanceof PawlError)) return truest(sending, result, isAllDone);
       sending.maybeDone ||= call.change === true && result.outcome === "unknown";
       const isFinal = !worthRetrying.has(result.code) || call.signal?.aborted === true;
@@ -153,11 +161,12 @@ export class Caller {
       waitedMs += waitMs;
       const isSpent = patienceLeftMs === undefined
         ? tried >= triesMax || waitedMs > limits.clientTimeoutMs
-        : patienceLeftMs <= 0 && (tried >= triesMax || next.waitMs > 0);
+        : patienceLeftMs <= 0 && (tried >= triesMax || next.waitMs > 0 || system.monotonicMs() >= endMs);
       if (isFinal || isSpent) {
         this.turn = best.turn;
-        if (sending.earlier !== undefined) return sending.earlier.value;
         const isProven = sending.stopsEarlier === true && key !== undefined && provesNothingDone(call.path, result);
+        if (sending.maybeDone && !isProven && id !== undefined && patienceMs !== undefined) this.abandon(sending);
+        if (sending.earlier !== undefined) return sending.earlier.value;
         throw sending.maybeDone && !isProven ? asUnknown(best.failure) : best.failure;
       }
       // Calls that fail together must move on by one server, not by one each.
@@ -167,6 +176,30 @@ export class Caller {
       const round = tried - this.options.servers.length;
       if (round >= 0) await this.pause(untilMs === undefined ? round : Math.min(round, PATIENT_ROUND_MAX));
     }
+  }
+
+  /** A large body isn't cut off, because on a slow link it may need all of its time. */
+  private async tryUntil<T>(endMs: number, call: ClientCall, sending: Sending<T>): Promise<T | PawlError> {
+    if (endMs === Infinity || (sending.bodyLength ?? 0) > silenceLimits.copiedBodyMax) return this.tryInTurn(call, sending);
+    const { system } = this.options;
+    const late = new AbortController();
+    const timer = system.after(Math.max(0, endMs - system.monotonicMs()), () => late.abort(NO_RESPONSE));
+    const signal = call.signal === undefined ? late.signal : AbortSignal.any([call.signal, late.signal]);
+    return this.tryInTurn({ ...call, signal }, sending).finally(() => timer.cancel());
+  }
+
+  private tryInTurn<T>(call: ClientCall, sending: Sending<T>): Promise<T | PawlError> {
+    if (this.abandoned.isEmpty || call.change !== true || sending.maybeDone) return this.tryOnce(call, sending);
+    return this.abandoned.stopAll(call.signal).then((failure) => failure ?? this.tryOnce(call, sending));
+  }
+
+  /** A token that may not create jobs can't send the empty batch, and must still be able to go on. */
+  private abandon({ id, copy }: Sending<unknown>): void {
+    const sending: Sending<string> = { read: textOf, hedging: "change", id, copy, maybeDone: true };
+    this.abandoned.add(async () => {
+      const result = await this.tryOnce(EMPTY_BATCH, sending);
+      return result instanceof PawlError && (worthRetrying.has(result.code) || isGatewayRefusal(result)) ? result : undefined;
+    });
   }
 
   private avoidSilent(): void {

@@ -1,6 +1,6 @@
 // Keeps a call that is given a dry run from changing anything. Most calls pick the options that they know, and would drop it.
 
-import { asksForDryRun, noDryRun } from "../base/dry-run.ts";
+import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { Caller, type CallerOptions, type ClientCall } from "./caller.ts";
 
@@ -13,8 +13,16 @@ const OPTIONS_FROM: Readonly<Record<string, number>> = { saveCheckpoint: 3 };
 /** Sends reads, and only those changes that tell the server that they are dry runs. */
 class DryRunCaller extends Caller {
   override run<T>(...given: Parameters<typeof Caller.prototype.run<T>>): Promise<T> {
-    return wouldChange(given[0]) ? Promise.reject(noDryRun()) : super.run(...given);
+    if (!wouldChange(given[0])) return super.run(...given);
+    const message = "dryRun: this call can't do a dry run that is given like this, so it changed nothing";
+    return Promise.reject(new PawlError("invalid", message, { field: "dryRun" }));
   }
+}
+
+/** Takes the library's spelling and the API's. Options are often filled from the environment. */
+function asksForDryRun(...given: readonly unknown[]): boolean {
+  const isOn = (value: unknown): boolean => Boolean(value) && !(typeof value === "string" && /^(?:false|0|no|off)$/i.test(value));
+  return given.some((each) => isObject(each) && (isOn(each["dryRun"]) || isOn(each["dry_run"])));
 }
 
 function wouldChange(call: ClientCall): boolean {

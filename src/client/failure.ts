@@ -26,6 +26,11 @@ const PROBLEM_FIELDS: ReadonlySet<string> = new Set(["title", "status", "detail"
 /** The `cause` of a failure whose response didn't come from Pawl. */
 export class GatewayError extends Error {}
 
+/** Whether a proxy refused the request. That may pass, and says nothing about a job or a token. */
+export function isGatewayRefusal(error: unknown): error is PawlError {
+  return error instanceof PawlError && (error.cause instanceof GatewayError || isGatewayRefusal(error.cause));
+}
+
 /** The failure behind a status and a body. Without a word about the outcome of a change, only a refusal by status is believed to be one. */
 export function failureOf(status: number, body: string, isChange: boolean): PawlError {
   const problem = problemOf(body);

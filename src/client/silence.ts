@@ -57,6 +57,7 @@ export class SilenceWatch {
   private readonly members = new Map<string, Set<string>>();
   private readonly checks = new Map<string, Check>();
   private timer: Timer | undefined;
+  private balancedChecks = 0;
   private renewedAtMs = Number.NEGATIVE_INFINITY;
   /** When the budget of copies will be full again. */
   private fullAtMs = Number.NEGATIVE_INFINITY;
@@ -168,7 +169,12 @@ export class SilenceWatch {
     const stop = new AbortController();
     const check = { server, stop, heard: new Set<string>(), ageMs: 0, sent: 0, answered: 0, pending: 0, asksOthers: false };
     this.checks.set(server, check);
-    this.askOwn(check, this.membersAt(server).size > 1 ? checksMax : checksMin);
+    this.askOwn(check, this.membersAt(server).size > 1 ? this.balancedCount() : checksMin);
+  }
+
+  /** No fixed number is safe: behind a round-robin proxy, it could put every copy in step with the silent member. */
+  private balancedCount(): number {
+    return checksMax - (this.balancedChecks++ % 2);
   }
 
   /** Sends them at once, so that each takes another connection. */
@@ -203,7 +209,7 @@ export class SilenceWatch {
     const { server, heard, pending, ageMs, alternative } = check;
     const members = this.membersAt(server);
     const isBalanced = members.size > 1;
-    if (isBalanced && pending === 0 && check.sent < checksMax) return this.askOwn(check, checksMax);
+    if (isBalanced && pending === 0 && check.sent === checksMin) return this.askOwn(check, this.balancedCount());
     const haveAllAnswered = check.answered + heard.size > 0 && [...members].every((member) => heard.has(member));
     // At first, one answer can't tell whether the address leads to other members too.
     const isPassed = haveAllAnswered && (pending === 0 || (!isBalanced && ageMs >= checkMs));

@@ -5,9 +5,11 @@
 
 import { PawlError, type ErrorCode, type Outcome } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
+import { isGatewayRefusal } from "../client/failure.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
 import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
+import { outageIn } from "./errors.ts";
 import { API, parseObject, type ClusterLink } from "./link.ts";
 import { byteLength, JsonText } from "./payload.ts";
 import type { JobHandle } from "./types.ts";
@@ -29,14 +31,16 @@ type Batch = {
   readonly number: number;
   readonly entries: Entry[];
   bytes: number;
+  /** True if none of its jobs needs an idempotency key. */
+  repeatable: boolean;
   /** The earliest clock reading from which a delay was counted, so that none ends early. */
   readMs?: number;
-  /** Each resolves once an earlier batch is done, with its error if the cluster was unreachable. */
+  /** Each resolves once an earlier batch is done, with its error if it didn't reach the cluster. */
   readonly earlier: Set<Promise<PawlError | void>>;
   done?: Promise<PawlError | void>;
 };
 /** Only jobs with the same query parameters can share a request. */
-type Lane = { readonly query: string; readonly repeatable: boolean; readonly waiting: Batch[]; inFlight: number; isScheduled: boolean };
+type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: number; isScheduled: boolean };
 
 export class JobBatches {
   private readonly link: ClusterLink;
@@ -53,7 +57,7 @@ export class JobBatches {
   async add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
     const text = jobJson(job);
     const bytes = byteLength(text) + 1;
-    const lane: Lane = this.lanes.get(query) ?? { query, repeatable, waiting: [], inFlight: 0, isScheduled: false };
+    const lane: Lane = this.lanes.get(query) ?? { query, waiting: [], inFlight: 0, isScheduled: false };
     this.lanes.set(query, lane);
     const key = orderKeyOf(job);
     const previous = key === undefined ? undefined : this.lastWithKey.get(key);
@@ -63,10 +67,11 @@ export class JobBatches {
     if (isDelay) batch.readMs = Math.min(batch.readMs ?? readMs, readMs);
     const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ text, isDelay, resolve, reject }));
     batch.bytes += bytes;
+    batch.repeatable &&= repeatable;
     this.schedule(lane);
     if (key === undefined || previous === batch) return await reply;
     if (previous?.done !== undefined) batch.earlier.add(previous.done);
-    batch.done ??= reply.then(() => undefined, outageIn);
+    batch.done ??= reply.then(() => undefined, obstacleIn);
     this.lastWithKey.set(key, batch);
     try {
       return await reply;
@@ -81,7 +86,7 @@ export class JobBatches {
     const hasRoom = last !== undefined && last.entries.length < this.jobsMax && last.bytes + bytes < limits.bulkChunkMaxBytes;
     const hasStepped = readMs !== undefined && Math.abs(readMs - (last?.readMs ?? readMs)) > limits.clockReadingAgeMs;
     if (hasRoom && !hasStepped && last.number >= numberMin) return last;
-    const batch: Batch = { number: ++this.made, entries: [], bytes: 0, earlier: new Set() };
+    const batch: Batch = { number: ++this.made, entries: [], bytes: 0, repeatable: true, earlier: new Set() };
     waiting.push(batch);
     return batch;
   }
@@ -98,14 +103,15 @@ export class JobBatches {
     });
   }
 
-  private async send(lane: Lane, { entries, earlier, readMs }: Batch): Promise<void> {
+  private async send(lane: Lane, batch: Batch): Promise<void> {
+    const { entries, earlier } = batch;
     lane.inFlight++;
     try {
       for (const done of earlier) {
-        const outage = await done;
-        if (outage !== undefined) throw new PawlError(outage.code, outage.message);
+        const obstacle = await done;
+        if (obstacle !== undefined) throw new PawlError(obstacle.code, obstacle.message, { cause: obstacle.cause });
       }
-      const replies = await this.request(lane, entries, readMs);
+      const replies = await this.request(lane, batch);
       replies.forEach((reply, at) => (reply instanceof PawlError ? entries[at]?.reject(reply) : entries[at]?.resolve(reply)));
     } catch (error) {
       for (const { reject } of entries) reject(error);
@@ -116,7 +122,7 @@ export class JobBatches {
     this.schedule(lane);
   }
 
-  private async request({ query, repeatable }: Lane, entries: readonly Entry[], readMs?: number): Promise<(CreateReply | PawlError)[]> {
+  private async request({ query }: Lane, { entries, readMs, repeatable }: Batch): Promise<(CreateReply | PawlError)[]> {
     const isMixed = readMs !== undefined && entries.some(({ isDelay }) => !isDelay);
     const headers = clockHeaders(readMs, isMixed ? entries.map(({ isDelay }) => Number(isDelay)).join("") : undefined);
     if (entries.length === 1)
@@ -132,8 +138,8 @@ export class JobBatches {
   }
 }
 
-function outageIn(error: unknown): PawlError | undefined {
-  return error instanceof PawlError && (error.code === "unavailable" || error.code === "no_quorum") ? error : undefined;
+function obstacleIn(error: unknown): PawlError | undefined {
+  return outageIn(error) ?? (isGatewayRefusal(error) ? error : undefined);
 }
 
 function jobJson(job: WireFields): string {

@@ -14,6 +14,7 @@ export type ReplaceParameters = {
   readonly idempotency_key?: string | undefined;
 };
 
+type CancelFlags = { readonly running: boolean; readonly final: boolean };
 type OfferingJob = { readonly status: string; readonly actions: readonly string[] };
 
 const TRIGGERS = ["schedule_time", "schedule", "depends_on", "alert"];
@@ -45,18 +46,22 @@ export class JobChanges {
     await this.link.json({ method: "POST", path: `${jobPath(id)}/release`, change: true, repeatable: true }).catch(noHold);
   }
 
-  keep(job: WireJob, declaresType = true): Promise<CreateReply> {
+  /**
+   * Without an idempotency key, a late copy would create the job again if it had been cancelled in between. That is `isRepeatable` only for
+   * a job that nobody can name yet, and that may run twice anyway.
+   */
+  keep(job: WireJob, { declaresType = true, isRepeatable = false } = {}): Promise<CreateReply> {
     const query = declaresType ? "?if_exists=keep&declare_type=true" : "?if_exists=keep";
-    return this.batches.add(job, query + this.holdQuery, true);
+    return this.batches.add(job, query + this.holdQuery, isRepeatable);
   }
 
   /** For an outbox row without `if_exists`. It leaves any job with that id as it is, whatever its type. */
   async create(job: WireJob): Promise<CreateReply> {
     const hasTime = TRIGGERS.some((name) => (job[name] ?? null) !== null);
     try {
-      if (this.holdQuery !== "") return await this.batches.add(job, `?if_exists=keep${this.holdQuery}`, true);
+      if (this.holdQuery !== "") return await this.batches.add(job, `?if_exists=keep${this.holdQuery}`, false);
       const nowMs = this.link.system.wallMs();
-      return await this.batches.add(hasTime ? job : { ...job, schedule_time: new Date(nowMs), [COUNTED_FROM]: nowMs }, "", true);
+      return await this.batches.add(hasTime ? job : { ...job, schedule_time: new Date(nowMs), [COUNTED_FROM]: nowMs }, "", false);
     } catch (error) {
       if (hasCode(error, "exists")) return { status: "kept" };
       throw error;
@@ -76,7 +81,7 @@ export class JobChanges {
     const { at_latest, declare_type, restart, keep_signals, idempotency_key: idempotencyKey } = parameters;
     const latest = at_latest ? `&at_latest=${encodeURIComponent(at_latest)}` : "";
     const flags = Object.entries({ declare_type, restart, keep_signals })
-      .map(([name, value]) => (value === true ? `&${name}=true` : ""))
+      .map(([name, value]) => (value === true || (name === "keep_signals" && value === false) ? `&${name}=${value}` : ""))
       .join("");
     const query = `?if_exists=${mode}${latest}${flags}${this.holdQuery}`;
     if (idempotencyKey === undefined) return this.batches.add(job, query, false);
@@ -84,21 +89,17 @@ export class JobChanges {
   }
 
   /** Cancels a job. Returns false if the job doesn't exist or has already finished. */
-  cancel(id: string, idempotencyKey?: string, stopsRunning = false): Promise<boolean> {
-    return this.remove(id, `?finished=leave${stopsRunning ? "&running=cancel" : ""}`, idempotencyKey);
+  cancel(id: string, { running, final }: CancelFlags, idempotencyKey?: string): Promise<boolean> {
+    return this.remove(id, `?finished=leave${final ? "&final=true" : ""}${running ? "&running=cancel" : ""}`, idempotencyKey);
   }
 
-  cancelPermanently(id: string, stopsRunning: boolean): Promise<boolean> {
-    return this.remove(id, `?finished=leave&final=true${stopsRunning ? "&running=cancel" : ""}`);
-  }
-
-  /** Whether `cancel`, `cancelPermanently` or `wake` would return true. It only reads. */
-  async wouldChange(id: string, action: "cancel" | "wake", { final = false, running = false } = {}): Promise<boolean> {
+  /** Whether `cancel` would return true. It only reads. */
+  async wouldCancel(id: string, { running, final }: CancelFlags): Promise<boolean> {
     const job = await this.link.json<OfferingJob>({ method: "GET", path: `${jobPath(id)}?actions=true` }).catch(falseIfMissing);
     if (job === false) return false;
     const offers = (name: string): boolean => job.actions.includes(name);
     const isStopped = running && job.status === "cancelled" && offers("cancel_run");
-    return offers(action) || isStopped || (final && offers("put_aside"));
+    return offers("cancel") || isStopped || (final && offers("put_aside"));
   }
 
   /** Returns false if the job has no wait that can be ended. */

@@ -1,24 +1,24 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
-import { asksForDryRun, isDryReference } from "../base/dry-run.ts";
 import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
 import { isObject } from "../base/values.ts";
 import type { CreateReply } from "./batches.ts";
 import { JobChanges, type WireJob } from "./changes.ts";
-import { checkNames } from "./errors.ts";
+import { checkNames, checkNoMore, isBeingCancelled } from "./errors.ts";
 import { prepareList, sendList, type JobListOptions } from "./groups.ts";
 import { isInsideHandler } from "./handlers.ts";
 import type { PawlConnection } from "./connection-types.ts";
-import { referenceOf } from "./ids.ts";
+import { isDefinition, referenceOf, splitArguments } from "./ids.ts";
 import { Lifetime, closedError } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
 import { EnqueueTurns, orderingKey } from "./enqueue-turns.ts";
 import { OrderedCalls } from "./ordering.ts";
-import { OutboxSender, outboxOn } from "./outbox.ts";
+import { OutboxSender } from "./outbox-sender.ts";
+import { outboxOn } from "./outbox.ts";
 import { readStatus, waitForResult, type OutcomeSource } from "./outcomes.ts";
 import { ResultPolls } from "./polls.ts";
-import { idOf, isFinal, prepareJob, prepareSet, stopsRunning, type PreparedSet } from "./prepare.ts";
-import type { CancelOptions, EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
+import { cancelFlags, idFor, prepareJob, prepareSet, type PreparedSet } from "./prepare.ts";
+import type { EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
 import { queueHandle } from "./queue-handle.ts";
 import { erase } from "./erasures.ts";
 import { groupHandle } from "./group-handle.ts";
@@ -53,17 +53,13 @@ export function createConnection(
   const result = resultCall(link, outcomes, life);
   const handleOf = (job: WireJob, reply: CreateReply): JobHandle => jobHandle(job, reply, result);
   const keep = async (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
-    const reply = await changes.keep(job);
+    const reply = await (hasKey
+      ? keepOnceFree(link, changes, job)
+      : changes.keep(job, { isRepeatable: job["delivery"] !== "at_most_once" }));
     // A job without a key has a random id. If that id already exists, an earlier attempt of this call created it, so the job is new.
     return handleOf(job, hasKey ? reply : { status: "submitted" });
   };
   const replace = async ({ job, parameters }: PreparedSet): Promise<JobHandle> => handleOf(job, await changes.replace(job, parameters));
-  const enqueueMany = (job: JobDefinition, payloads: Iterable<unknown>, options: JobListOptions = {}): Promise<object> =>
-    life.call(async () => {
-      const preparing = prepareList(link, job, payloads, options);
-      if (options?.key === undefined) return sendList(link, keep, await preparing);
-      return ordered.add("other", idOf(link, job, options.key), preparing, (list) => sendList(link, keep, list));
-    });
   const inOrder: InOrder = (job, key, send) =>
     life.call(() => {
       const id = targetId(link, job, key);
@@ -76,14 +72,22 @@ export function createConnection(
   };
   return {
     enqueue: enqueueCall(link, life, ordered, { keep, keepUnfinished: async (job) => handleOf(job, await changes.keepUnfinished(job)) }),
-    enqueueMany: enqueueMany as Pawl["enqueueMany"],
-    set: (job, payload, options) =>
-      life.call(() => ordered.add("set", idOf(link, job, options?.key), prepareSet(link, job, payload, options), replace)),
-    cancel: mappable(canceller(changes, inOrder)),
-    setSchedules: (name, schedules, options = {}) => life.call(() => setSchedules(link, ordered, name, schedules as Schedule[], options)),
-    wake: mappable(waker(changes, inOrder)),
+    enqueueMany: enqueueManyCall(link, life, ordered, keep),
+    set: (job, payload, options, ...more: unknown[]) =>
+      life.call(() => {
+        checkNoMore("set", more);
+        const preparing = Promise.resolve(prepareSet(link, job, payload, options));
+        return ordered.add("set", idOf(link, job, options.key), preparing, replace);
+      }),
+    cancel: (...given: readonly unknown[]) => cancel(changes, inOrder, given),
+    setSchedules: (name, schedules, options = {}, ...more: unknown[]) =>
+      life.call(() => {
+        checkNoMore("setSchedules", more);
+        return setSchedules(link, ordered, name, schedules as Schedule[], options);
+      }),
+    wake: (...given: readonly unknown[]) => wake(changes, inOrder, given),
     signal: (...given: readonly unknown[]) => life.call(() => signalInOrder(link, ordered, given)),
-    erase: mappable((...given: readonly unknown[]) => erase(link, life, given, inOrder)),
+    erase: (...given: readonly unknown[]) => erase(link, life, given, inOrder),
     group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
     jobs: (...given: readonly JobDefinition[]) => jobsHandle(link, scopeOf(given), life),
     queue: (name) => queueInOrder(link, life, ordered, name),
@@ -102,15 +106,30 @@ export function createConnection(
   };
 }
 
+/** Waits for up to `retryFor` if the key's cancelled attempt hasn't ended. */
+async function keepOnceFree({ system, options, caller }: ClusterLink, changes: JobChanges, job: WireJob): Promise<CreateReply> {
+  let untilMs: number | undefined;
+  for (let round = 0; ; round++) {
+    try {
+      return await changes.keep(job);
+    } catch (error) {
+      untilMs ??= system.monotonicMs() + (options.patienceMs ?? 0);
+      if (!isBeingCancelled(error) || error.outcome === "unknown" || system.monotonicMs() >= untilMs) throw error;
+      await caller.pause(round);
+    }
+  }
+}
+
 type Creators = Readonly<Record<"keep" | "keepUnfinished", (job: WireJob, hasKey: boolean) => Promise<JobHandle>>>;
 
 function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, { keep, keepUnfinished }: Creators): Pawl["enqueue"] {
   const turns = new EnqueueTurns();
   const keepUnkeyed = (job: WireJob): Promise<JobHandle> => keep(job, false);
-  return (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}) =>
+  return (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}, ...more: unknown[]) =>
     life.call(() =>
       turns.run(orderingKey(job?.options, options), async (inTurn) => {
-        const preparing = prepareJob(link, job, payload, options);
+        checkNoMore("enqueue", more);
+        const preparing = Promise.resolve(prepareJob(link, job, payload, options));
         if (!isObject(options) || !("key" in options)) return await inTurn(keepUnkeyed)(await preparing);
         const send = async (prepared: WireJob): Promise<JobHandle> =>
           (isUnique(job.options, options) ? keepUnfinished : keep)(prepared, true);
@@ -119,9 +138,20 @@ function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, {
     );
 }
 
+function enqueueManyCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, keep: Creators["keep"]): Pawl["enqueueMany"] {
+  const call = (job: JobDefinition, payloads: Iterable<unknown>, options: JobListOptions = {}, ...more: unknown[]): Promise<object> =>
+    life.call(async () => {
+      checkNoMore("enqueueMany", more);
+      const preparing = prepareList(link, job, payloads, options);
+      if (options?.key === undefined) return sendList(link, keep, await preparing);
+      return ordered.add("other", idOf(link, job, options.key), preparing, (list) => sendList(link, keep, list));
+    });
+  return call as Pawl["enqueueMany"];
+}
+
 function signalInOrder(link: ClusterLink, ordered: OrderedCalls, given: readonly unknown[]): Promise<JobReference> {
   const { to, isRun, body } = prepareSignal(link, given);
-  return ordered.add("other", to, Promise.all([to, body]), ([id, own]) => sendSignal(link, id, isRun, own));
+  return ordered.add("other", Promise.resolve(to), Promise.all([to, body]), ([id, own]) => sendSignal(link, id, isRun, own));
 }
 
 function queueInOrder(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, name: string): ReturnType<typeof queueHandle> {
@@ -145,36 +175,23 @@ function resultCall(link: ClusterLink, outcomes: OutcomeSource, life: Lifetime):
   };
 }
 
-/** The options follow the key, or the id if there is no key. */
-function canceller(changes: JobChanges, inOrder: InOrder): PawlConnection["cancel"] {
-  return async (job: JobDefinition | JobReference | string, second?: JobKey | CancelOptions, third?: CancelOptions) => {
-    const [key, options] = isObject(second) && !isDefinition(job) ? [undefined, second] : [second as JobKey | undefined, third];
-    const running = stopsRunning(options);
-    const final = isFinal(options);
-    if (isDryReference(job) || asksForDryRun(second, third))
-      return inOrder(job, key, (id) => changes.wouldChange(id, "cancel", { final, running }));
-    return inOrder(job, key, (id) => (final ? changes.cancelPermanently(id, running) : changes.cancel(id, undefined, running)));
-  };
+async function cancel(changes: JobChanges, inOrder: InOrder, given: readonly unknown[]): Promise<boolean> {
+  const [job, key, options] = splitArguments("cancel", given);
+  const { dryRun, ...flags } = cancelFlags(options, ["dryRun"]);
+  return inOrder(job, key, (id) => (dryRun ? changes.wouldCancel(id, flags) : changes.cancel(id, flags)));
 }
 
-function waker(changes: JobChanges, inOrder: InOrder): PawlConnection["wake"] {
-  return (job: JobDefinition | JobReference | string, second?: JobKey, third?: unknown) => {
-    if (!isDryReference(job) && !asksForDryRun(second, third)) return inOrder(job, second, (id) => changes.wake(id));
-    return inOrder(job, isObject(second) ? undefined : second, (id) => changes.wouldChange(id, "wake"));
-  };
+async function wake(changes: JobChanges, inOrder: InOrder, given: readonly unknown[]): Promise<boolean> {
+  const [job, key, options] = splitArguments("wake", given);
+  checkNoMore("wake", [options]);
+  return inOrder(job, key, (id) => changes.wake(id));
 }
 
-/** Drops the index and the array that `map` passes with an id, since the index would be taken for a key. */
-function mappable<Call extends (...given: never[]) => unknown>(call: Call): Call {
-  const isMapped = ([job, index, list]: readonly unknown[]): boolean => Array.isArray(list) && list[index as number] === job;
-  return ((...given: never[]) => call(...(isMapped(given) ? given.slice(0, 1) : given))) as Call;
+async function idOf(link: ClusterLink, job: JobDefinition, key: unknown): Promise<string> {
+  return idFor(link, job, key);
 }
 
 async function targetId(link: ClusterLink, job: unknown, key: JobKey | undefined): Promise<string> {
   const isByKey = key !== undefined || isDefinition(job);
   return isByKey ? idOf(link, job as JobDefinition, key) : referenceOf(job as JobReference).id;
-}
-
-function isDefinition(job: unknown): boolean {
-  return isObject(job) && "options" in job;
 }

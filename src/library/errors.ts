@@ -48,6 +48,15 @@ export function hasCode(error: unknown, ...codes: readonly PawlError["code"][]):
   return error instanceof PawlError && codes.includes(error.code);
 }
 
+/** A job's id is taken until its cancelled attempt has ended. */
+export function isBeingCancelled(error: unknown): error is PawlError {
+  return error instanceof PawlError && error.reason === "being_cancelled";
+}
+
+export function outageIn(error: unknown): PawlError | undefined {
+  return error instanceof PawlError && (error.code === "unavailable" || error.code === "no_quorum") ? error : undefined;
+}
+
 /** Maps option names from other job libraries to their equivalents in Pawl. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   delay: "in",
@@ -66,4 +75,19 @@ export function checkNames(options: unknown, names: readonly string[], what = "o
     const meant = names.find((each) => each === SYNONYMS[name]) ?? nearest(name, names);
     throw invalid(name, `unknown option; ${meant === undefined ? `the options are ${names.join(", ")}` : `did you mean ${meant}?`}`);
   }
+}
+
+/** A text like "false", as from the environment, could be meant either way. */
+export function flagIn(options: unknown, name: string): boolean {
+  const value = (isObject(options) ? options[name] : undefined) ?? false;
+  if (typeof value !== "boolean") throw invalid(name, "expected true or false");
+  return value;
+}
+
+/** Refuses a further argument, such as a filter in the wrong place, which JavaScript would drop in silence. */
+export function checkNoMore(method: string, more: readonly unknown[]): void {
+  const extra = more.find((each) => each !== undefined);
+  if (extra === undefined) return;
+  const names = isObject(extra) ? Object.keys(extra).join(", ") : "";
+  throw invalid("arguments", `${method}() has an argument too many${names === "" ? "" : `, with ${names}`}, so it did nothing`);
 }

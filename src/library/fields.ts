@@ -7,7 +7,6 @@ import { checkNames, invalid } from "./errors.ts";
 import { concurrencyKeyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import type { KeepSettings } from "./retention-types.ts";
-import { warnOfLost, warnOfUnused } from "./setting-warnings.ts";
 import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
 
@@ -54,9 +53,7 @@ export function jobFields(link: ClusterLink, job: JobDefinition, options: Enqueu
   const fields = { job_type: job.type, keep_result: true };
   if (mayHaveSettings(job.options) || mayHaveSettings(options)) {
     link.noteQueue(addDefined(fields, settingFields(job.options, options))["queue"]);
-    warnOfLost(link, job, options, SETTINGS);
     if ((options.cron ?? options.every) === undefined) link.noteOrderingKey(orderKeyOf(fields), (fields as WireFields)["queue"]);
-    else warnOfUnused(link, job, "schedule", options);
   }
   if ("retry" in fields) warnOfCap(link, job, options);
   const nowMs = link.system.wallMs();
@@ -91,6 +88,7 @@ function addDefined(fields: Record<string, unknown>, more: WireFields): Record<s
 }
 
 export function settingFields(defaults: JobSettings, own: JobSettings): WireFields {
+  for (const each of [defaults, own]) for (const name of SETTINGS) checkSetting(name, each[name]);
   const get = <Name extends keyof JobSettings>(name: Name): JobSettings[Name] => own[name] ?? defaults[name];
   return {
     retry: get("retry") === undefined ? undefined : retryFields(defaults.retry ?? {}, own.retry ?? {}),
@@ -113,6 +111,18 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     owner: get("owner"),
     keep: get("keep") === undefined ? undefined : keepFields(defaults.keep ?? {}, own.keep ?? {}),
   };
+}
+
+/** Refuses what JSON would drop or empty. The cluster checks the rest. */
+function checkSetting(field: string, value: unknown, isPart = false): void {
+  if (value === undefined) return;
+  if (typeof value === "number" && !Number.isFinite(value)) throw invalid(field, `expected a finite number, not ${value}`);
+  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (/Function|Symbol|Map|Set|Promise/.test(kind)) {
+    throw invalid(field, `expected a plain value, not a ${kind}; if it depends on the payload, pass it in the options of each call`);
+  }
+  if (typeof value !== "object" || value === null || isPart) return;
+  for (const [name, part] of Object.entries(value)) checkSetting(`${field}.${name}`, part, true);
 }
 
 function keepFields(defaults: KeepSettings, own: KeepSettings): WireFields {

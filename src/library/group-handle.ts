@@ -1,9 +1,8 @@
 // Implements `pawl.group`, which acts on the jobs of one `enqueueMany` call by its key.
 
-import { asksForDryRun, noDryRun } from "../base/dry-run.ts";
 import { jobGroupCalls } from "../client/job-groups.ts";
 import type { JobGroupName, JobGroupStatus } from "../protocol/job-groups.ts";
-import { checkNames, hasCode } from "./errors.ts";
+import { checkNames, checkNoMore, flagIn, hasCode } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
 import { keyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
@@ -34,18 +33,19 @@ export function groupHandle(
       const { counts, items, summary } = await send(calls.get);
       return { counts, items: items.map(memberOf), summary: summary === null ? undefined : memberOf(summary) };
     },
-    async cancel(given = {}, second?: unknown) {
-      if (asksForDryRun(second)) throw noDryRun();
+    async cancel(given = {}, ...more: unknown[]) {
+      checkNoMore("cancel", more);
       checkNames(given, ["running"]);
+      const running = flagIn(given, "running") ? "cancel" : "leave";
       try {
-        return (await send((group) => calls.cancel(group, { running: given.running === true ? "cancel" : "leave" }))).cancelled;
+        return (await send((group) => calls.cancel(group, { running }))).cancelled;
       } catch (error) {
         if (hasCode(error, "not_found")) return 0;
         throw error;
       }
     },
-    async summarize(given?: unknown) {
-      if (asksForDryRun(given)) throw noDryRun();
+    async summarize(...more: unknown[]) {
+      checkNoMore("summarize", more);
       const { job_id: id, warning } = await send(calls.summarize);
       if (warning !== undefined) link.options.warn(warning);
       return { id, status: "submitted", result: (wait) => result(id, wait) };

@@ -14,7 +14,6 @@ import { storedPayload } from "./payload.ts";
 import type { EnqueueManyOptions, JobDefinition, JobHandle } from "./types.ts";
 import { GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
-import { warnOfUnused } from "./setting-warnings.ts";
 
 export type JobListOptions = EnqueueManyOptions & {
   readonly then?: JobDefinition;
@@ -41,11 +40,9 @@ export async function prepareList(
   const key = "key" in options ? keyText(options.key) : undefined;
   const fields = jobFields(link, job, options);
   const summaryFields = then && jobFields(link, then, summaryOptions(then, options));
-  warnOfUnused(link, job, "list");
-  if (then !== undefined) warnOfUnused(link, then, "summary");
   const [summaryPayload, payloads] = await Promise.all([
-    then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload", link),
-    Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`, link))),
+    then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload"),
+    Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`))),
   ]);
   for (const each of [fields, summaryFields ?? {}]) {
     if (isRelativeQueue(each["queue"])) each["queue"] = queueIn(await link.namespace(), each["queue"]);

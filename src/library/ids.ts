@@ -4,8 +4,8 @@
 import { hookedJobId } from "../base/abilities.ts";
 import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
-import { invalid } from "./errors.ts";
-import type { JobReference } from "./types.ts";
+import { checkNoMore, invalid } from "./errors.ts";
+import type { JobKey, JobReference } from "./types.ts";
 import { sha256 } from "../base/derived-ids.ts";
 
 const LABEL_DIGITS = 32;
@@ -65,4 +65,20 @@ export function referenceOf(job: string | JobReference): JobReference {
   if (typeof id !== "string" || !/^(?!\.\.?$)[\w.:-]{1,128}$/.test(hookedJobId(id) ?? id))
     throw invalid("id", "expected a job's id, as enqueue() and set() return it");
   return { id, receipt: receipt ?? undefined };
+}
+
+export function isDefinition(job: unknown): boolean {
+  return isObject(job) && "options" in job;
+}
+
+/** The options follow the key, or the id if there is no key. A reference may be a row of the application's, with any other fields. */
+export function splitArguments(method: string, given: readonly unknown[]): [job: unknown, key: JobKey | undefined, options: unknown] {
+  // `map` passes an index and its array with each id.
+  const [job, second, ...rest] = Array.isArray(given[2]) && given[2][given[1] as number] === given[0] ? given.slice(0, 1) : given;
+  const [key, options, ...more] = isObject(second) && !isDefinition(job) ? [undefined, second, ...rest] : [second, ...rest];
+  checkNoMore(method, more);
+  const others = isObject(job) && "id" in job ? Object.keys(job).filter((name) => name !== "id" && name !== "receipt") : [];
+  const [stray] = others.every((name) => /^(?:dry_?run|running|final|thorough)$/i.test(name)) ? others : [];
+  if (stray !== undefined) throw invalid(stray, `belongs in the options, which follow the job: ${method}(id, { ${stray}: true })`);
+  return [job, key as JobKey | undefined, options ?? undefined];
 }

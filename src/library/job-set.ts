@@ -1,12 +1,11 @@
 // Implements `pawl.jobs`, which counts, lists and changes the jobs of a type or queue in the connection's namespace.
 
-import { asksForDryRun, hasDryRun } from "../base/dry-run.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { asUnknown } from "../client/caller.ts";
 import { libraryLimits } from "../limits/library.ts";
 import { wantsDetails } from "./details.ts";
-import { checkNames, invalid } from "./errors.ts";
+import { checkNames, checkNoMore, flagIn, invalid } from "./errors.ts";
 import { checkDefinition } from "./fields.ts";
 import { JobSetReader, unfinishedStatuses, type SetFilter, type SetScope } from "./job-set-reader.ts";
 import type { JobSet, JobSetChange, JobSetStatus } from "./job-set-types.ts";
@@ -59,21 +58,20 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     return logged(link, await asChange(found.value.id, request));
   };
   return {
-    counts(options: unknown) {
-      const { completed, ...others } = isObject(options) ? options : {};
-      const names = Object.keys(others).join(", ");
-      if (names !== "") link.warnOnce("counts()", `counts() takes no filter, so it counts the whole set and ignores ${names}`);
-      return reader.counts(completed === true);
+    async counts(options = {}, ...more: unknown[]) {
+      checkNoMore("counts", more);
+      checkNames(options, ["completed"]);
+      return reader.counts(flagIn(options, "completed"));
     },
-    list(filter = {}, second?: unknown) {
-      warnOfSecond(link, "list", second);
+    list(filter = {}, ...more: unknown[]) {
+      checkNoMore("list", more);
       checkFilter(filter, [...unfinishedStatuses, "failed", "completed", "cancelled"], LIST_OPTIONS);
       checkListOptions(filter);
       if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
       return reader.list(filter);
     },
-    async redrive(options = {}, second?: unknown) {
-      const isDry = isDryRun(link, "redrive", options, second);
+    async redrive(options = {}, ...more: unknown[]) {
+      const isDry = isDryRun("redrive", options, more);
       checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "largeValues", "dryRun"]);
       const { steps, force, retry, largeValues } = options;
       const choice = { steps, force, retry, large_values: largeValues };
@@ -81,24 +79,22 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
       return operate("redrive", isDry, { labels: options.labels, error: options.error }, choice);
     },
-    async wake(filter = {}, second?: unknown) {
-      const isDry = isDryRun(link, "wake", filter, second);
+    async wake(filter = {}, ...more: unknown[]) {
+      const isDry = isDryRun("wake", filter, more);
       checkFilter(filter, ["retrying", "sleeping", "scheduled"], ["dryRun"]);
       return operate("wake", isDry, { labels: filter.labels, status: filter.status });
     },
-    async cancel(options = {}, second?: unknown) {
-      const isDry = isDryRun(link, "cancel", options, second);
+    async cancel(options = {}, ...more: unknown[]) {
+      const isDry = isDryRun("cancel", options, more);
       checkFilter(options, unfinishedStatuses, ["running", "final", "dryRun"]);
-      for (const name of ["running", "final"] as const) {
-        if (typeof (options[name] ?? false) !== "boolean") throw invalid(name, "expected true or false");
-      }
+      for (const name of ["running", "final"]) flagIn(options, name);
       // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
       const kinds = { alerts: false, ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
       return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave", final: options.final });
     },
-    async setAside(options = {}, second?: unknown) {
-      const isDry = isDryRun(link, "setAside", options, second);
+    async setAside(options = {}, ...more: unknown[]) {
+      const isDry = isDryRun("setAside", options, more);
       checkFilter(options, ["failed"], ["error", "id", "reason", "dryRun"]);
       if (options.id !== undefined)
         return decide(options, isDry, "DELETE", options.reason ? `?reason=${encodeURIComponent(options.reason)}` : "");
@@ -107,17 +103,9 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
   };
 }
 
-/** Released programs may pass a second argument, so it isn't refused. */
-function warnOfSecond(link: ClusterLink, method: string, second: unknown): void {
-  const names = isObject(second) ? Object.keys(second).join(", ") : "";
-  if (names !== "") link.warnOnce(`${method}()`, `${method}() takes one argument, so it goes ahead and ignores ${names}`);
-}
-
-/** A dry run that is asked for in a second argument, as with `erase`, must not change anything either. */
-function isDryRun(link: ClusterLink, method: string, first: unknown, second: unknown): boolean {
-  const { dryRun: _, dry_run: __, ...others } = isObject(second) ? second : {};
-  warnOfSecond(link, method, others);
-  return hasDryRun(first, second) || asksForDryRun(first, second);
+function isDryRun(method: string, filter: unknown, more: readonly unknown[]): boolean {
+  checkNoMore(method, more);
+  return flagIn(filter, "dryRun");
 }
 
 function logged(link: ClusterLink, change: JobSetChange): JobSetChange {

@@ -21,7 +21,7 @@ export class ClusterLink {
   readonly options: ClusterLinkOptions;
   readonly caller: Caller;
   readonly system: System;
-  private knownNamespace: Promise<string> | undefined;
+  private knownNamespace: string | Promise<string> | undefined;
   private readonly warned = new Set<string>();
   private readonly queues = new QueueNames();
   private readonly keyQueues = new KeyQueues();
@@ -34,7 +34,7 @@ export class ClusterLink {
     this.options = options;
     this.caller = new Caller(options);
     this.system = options.system;
-    if (namespace !== undefined) this.knownNamespace = Promise.resolve(namespace);
+    this.knownNamespace = namespace;
   }
 
   warnOnce(topic: string, message: string): void {
@@ -63,11 +63,14 @@ export class ClusterLink {
   }
 
   /** The configured namespace, or else the one that the cluster would choose for this token, or else the only one that it can read. */
-  namespace(): Promise<string> {
-    return (this.knownNamespace ??= this.askNamespace().catch((error: unknown) => {
-      this.knownNamespace = undefined;
-      throw error;
-    }));
+  namespace(): string | Promise<string> {
+    return (this.knownNamespace ??= this.askNamespace().then(
+      (namespace) => (this.knownNamespace = namespace),
+      (error: unknown) => {
+        this.knownNamespace = undefined;
+        throw error;
+      },
+    ));
   }
 
   private async askNamespace(): Promise<string> {

@@ -1,14 +1,16 @@
 // Sends the calls for each job id in call order, and waits for each reply, so that a retry never undoes a later call. Of consecutive `set`
 // calls that are waiting, only the newest is sent. Consecutive `enqueue` calls can't undo each other, so they share a batch.
+// During an outage, a call that has waited for its whole `retryFor` fails with the one before it.
 
+import { PawlError } from "../base/errors.ts";
 import { libraryLimits } from "../limits/library.ts";
-import { hasCode } from "./errors.ts";
+import { hasCode, outageIn } from "./errors.ts";
 import type { ClusterLink } from "./link.ts";
 
 type Kind = "set" | "keep" | "other";
 type Call = { send(): Promise<unknown>; resolve(reply: unknown): void; reject(error: unknown): void };
 /** A call that turns out to be invalid becomes undefined. */
-type Step = { readonly kind: Kind; readonly calls: Promise<Call | void>[] };
+type Step = { readonly kind: Kind; readonly calls: Promise<Call | void>[]; newestAtMs: number };
 
 export class OrderedCalls {
   private readonly link: ClusterLink;
@@ -34,34 +36,48 @@ export class OrderedCalls {
   private push(id: string, kind: Kind, call: Promise<Call | void>): void {
     const queue = this.queues.get(id);
     const last = queue?.at(-1);
-    if (queue === undefined) void this.drain(id, [{ kind, calls: [call] }]);
-    else if (kind !== "other" && last?.kind === kind) last.calls.push(call);
-    else queue.push({ kind, calls: [call] });
+    const newestAtMs = queue === undefined ? 0 : this.link.system.monotonicMs();
+    if (queue === undefined) void this.drain(id, [{ kind, calls: [call], newestAtMs }]);
+    else if (kind !== "other" && last?.kind === kind) Object.assign(last, { newestAtMs }).calls.push(call);
+    else queue.push({ kind, calls: [call], newestAtMs });
   }
 
   private async drain(id: string, queue: Step[]): Promise<void> {
     this.queues.set(id, queue);
+    let outage: PawlError | undefined;
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       const calls: Call[] = [];
       for (const preparing of step.calls) {
         const call = await preparing;
         if (call !== undefined) calls.push(call);
       }
-      if (step.kind === "set" && calls.length > 1) await Promise.all([this.link.sleep(libraryLimits.hotKeyMs), sendNewest(calls)]);
-      else for (const sent of calls.map(({ send, resolve, reject }) => send().then(resolve, reject))) await sent;
+      if (outage === undefined || this.link.system.monotonicMs() - step.newestAtMs < (this.link.options.patienceMs ?? 0)) {
+        outage = outageIn(await this.send(step.kind, calls));
+      } else for (const { reject } of calls) reject(new PawlError(outage.code, outage.message));
     }
     this.queues.delete(id);
+  }
+
+  /** Returns the last failure. */
+  private async send(kind: Kind, calls: Call[]): Promise<unknown> {
+    if (kind === "set" && calls.length > 1) return (await Promise.all([sendNewest(calls), this.link.sleep(libraryLimits.hotKeyMs)]))[0];
+    let failure: unknown;
+    for (const sent of calls.map(({ send, resolve, reject }) => send().then(resolve, (error: unknown) => reject((failure = error)))))
+      await sent;
+    return failure;
   }
 }
 
 /** Sends the newest `set` call on behalf of all of them. If its contents are refused, only that call fails, and the next newest is sent. */
-async function sendNewest(sets: Call[]): Promise<void> {
+async function sendNewest(sets: Call[]): Promise<unknown> {
+  let failure: unknown;
   for (let newest = sets.at(-1); newest !== undefined; newest = sets.at(-1)) {
     try {
       const reply = await newest.send();
       for (const { resolve } of sets.splice(0)) resolve(reply);
     } catch (error) {
-      for (const { reject } of sets.splice(hasCode(error, "invalid", "unprocessable", "too_large") ? -1 : 0)) reject(error);
+      for (const { reject } of sets.splice(hasCode(error, "invalid", "unprocessable", "too_large") ? -1 : 0)) reject((failure = error));
     }
   }
+  return failure;
 }

@@ -2,11 +2,11 @@
 // the worker.
 
 import { PawlError } from "../base/errors.ts";
+import { andThen, type Eventually } from "../base/eventually.ts";
 import { limits } from "../limits.ts";
 import { invalid } from "./errors.ts";
 import type { SchemaVerdict, StandardSchema } from "../base/json-types.ts";
 import { lostGetters } from "../base/lost-getters.ts";
-import type { Warner } from "./setting-warnings.ts";
 import type { JobDefinition } from "./types.ts";
 
 const ISSUES_SHOWN = 5;
@@ -31,39 +31,25 @@ export class JsonText {
 }
 
 /** Returns a copy of the payload, as the worker will see it. */
-export async function storedPayload(job: JobDefinition, payload: unknown, field: string, warner: Warner): Promise<unknown> {
-  return (await checkedPayload(job, payload, field, warner))?.toJSON();
+export async function storedPayload(job: JobDefinition, payload: unknown, field: string): Promise<unknown> {
+  return (await checkedPayload(job, payload, field))?.toJSON();
 }
 
-/** Serializes the payload before the first `await`, so the caller can go on changing the original. */
-export async function checkedPayload(
-  { type, options: { input } }: JobDefinition,
-  payload: unknown,
-  field: string,
-  warner: Warner,
-): Promise<JsonText | undefined> {
+/** Serializes the payload at once, so the caller can go on changing the original. */
+export function checkedPayload({ options: { input } }: JobDefinition, payload: unknown, field: string): Eventually<JsonText | undefined> {
   if (payload === null && input === undefined) throw invalid(field, "null would arrive as undefined; pass undefined, or an object");
   const isPlain = payload === undefined || isPlainData(payload, PLAIN_DEPTH_MAX);
   if (!isPlain) checkJson(payload, field, input !== undefined, []);
-  const text = JSON.stringify(payload ?? null, isPlain ? undefined : gettersCheck(type, warner));
+  const text = JSON.stringify(payload ?? null);
   const bytes = byteLength(text);
   if (bytes > limits.payloadMaxBytes) {
     const size = `${bytes} bytes as JSON, but the limit is ${limits.payloadMaxBytes}`;
     throw new PawlError("too_large", `${field}: ${size}; store the data elsewhere and pass its id`, { field });
   }
-  if (input !== undefined) {
-    const verdict = await validated(input, JSON.parse(text));
-    if (verdict.issues !== undefined) throw refusalOf(verdict, field);
-  }
-  return text === "null" ? undefined : new JsonText(text);
-}
-
-function gettersCheck(type: string, warner: Warner): (key: string, value: unknown) => unknown {
-  return (_, value) => {
-    const lost = lostGetters(value);
-    if (lost !== undefined) warner.warnOnce(lost, `in a payload of ${type}, ${lost}`);
-    return value;
-  };
+  return andThen(input && validated(input, JSON.parse(text)), (verdict) => {
+    if (verdict?.issues !== undefined) throw refusalOf(verdict, field);
+    return text === "null" ? undefined : new JsonText(text);
+  });
 }
 
 /** Accepts the usual payload several times faster than `checkJson`, which keeps track of paths and parents for its errors. */
@@ -82,8 +68,8 @@ function isPlainData(value: unknown, levels: number): boolean {
 }
 
 /**
- * Rejects values that a JSON round trip would change, or that Pawl wouldn't store. A value with `toJSON`, such as a Date, is allowed only
- * if the job has a schema, which can convert the value back.
+ * Rejects values that a JSON round trip would change, or that Pawl wouldn't store. A value with `toJSON`, such as a Date, or with
+ * getters, is allowed only if the job has a schema, which says what the handler gets.
  */
 export function checkJson(value: unknown, field: string, hasSchema: boolean, parents: object[]): void {
   if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)) return;
@@ -95,6 +81,8 @@ export function checkJson(value: unknown, field: string, hasSchema: boolean, par
     throw invalid(field, `this ${kind} wouldn't come back from JSON; pass a string, or add an \`input\` schema that reads it back`);
   }
   if (kind !== "Object" && kind !== "Array") throw invalid(field, `JSON can't hold the type ${kind}`);
+  const lost = hasSchema ? undefined : lostGetters(value);
+  if (lost !== undefined) throw invalid(field, lost);
   if (parents.includes(value) || parents.push(value) > limits.valueMaxDepth) throw invalid(field, "is circular, or nested too deeply");
   for (const name of Array.isArray(value) ? value.keys() : Object.keys(value)) {
     const inner = (value as Readonly<Record<string, unknown>>)[name];
@@ -104,11 +92,11 @@ export function checkJson(value: unknown, field: string, hasSchema: boolean, par
 }
 
 /** Validates a payload. Pawl stores a missing payload as null, so such a payload passes if the schema accepts undefined or null. */
-export async function validated(schema: StandardSchema, payload: unknown): Promise<SchemaVerdict<unknown>> {
-  const verdict = await schema["~standard"].validate(payload ?? undefined);
-  if (verdict.issues === undefined || (payload ?? null) !== null) return verdict;
-  const asNull = await schema["~standard"].validate(null);
-  return asNull.issues === undefined ? asNull : verdict;
+export function validated({ "~standard": schema }: StandardSchema, payload: unknown): Eventually<SchemaVerdict<unknown>> {
+  return andThen<SchemaVerdict<unknown>, SchemaVerdict<unknown>>(schema.validate(payload ?? undefined), (verdict) => {
+    if (verdict.issues === undefined || (payload ?? null) !== null) return verdict;
+    return andThen(schema.validate(null), (asNull: SchemaVerdict<unknown>) => (asNull.issues === undefined ? asNull : verdict));
+  });
 }
 
 export function refusalOf({ issues = [] }: SchemaVerdict<unknown>, root: string): PawlError {

@@ -1,14 +1,14 @@
-// Checks the arguments of `enqueue` and `set`, and builds the job to send. The time, trace and payload are read before the first `await`.
+// Checks the arguments of `enqueue` and `set`, and builds the job to send. The time, trace and payload are read at once.
 
 import type { ReplaceParameters, WireJob } from "./changes.ts";
-import { checkNames, invalid } from "./errors.ts";
+import { checkNames, flagIn, invalid } from "./errors.ts";
 import { ENQUEUE_OPTIONS, checkDefinition, isoDuration, isUnique, jobFields } from "./fields.ts";
 import { keyText, randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { checkedPayload } from "./payload.ts";
 import type { EnqueueOptions, JobDefinition, SetJobOptions } from "./types.ts";
 import { derivedId } from "../base/derived-ids.ts";
-import { isObject } from "../base/values.ts";
+import { andThen, type Eventually } from "../base/eventually.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
 
 export type PreparedSet = { readonly job: WireJob; readonly parameters: ReplaceParameters };
@@ -16,28 +16,30 @@ export type PreparedSet = { readonly job: WireJob; readonly parameters: ReplaceP
 const UNIQUE_OPTIONS = [...ENQUEUE_OPTIONS, "unique"];
 const SET_OPTIONS = [...ENQUEUE_OPTIONS, "atLatest", "restart", "keepSignals"];
 
-export async function idOf(link: ClusterLink, job: JobDefinition, key: unknown): Promise<string> {
+export function idFor(link: ClusterLink, job: JobDefinition, key: unknown): Eventually<string> {
   checkDefinition(job);
   const text = keyText(key);
-  return derivedId(await link.namespace(), job.type, text);
+  return andThen(link.namespace(), (namespace) => derivedId(namespace, job.type, text));
 }
 
-export async function prepareJob(link: ClusterLink, job: JobDefinition, given: unknown, options: EnqueueOptions): Promise<WireJob> {
+export function prepareJob(link: ClusterLink, job: JobDefinition, given: unknown, options: EnqueueOptions): Eventually<WireJob> {
   checkDefinition(job);
   checkNames(options, UNIQUE_OPTIONS);
   // An undefined key is refused, because the caller counts on it to prevent duplicates.
   const key = "key" in options ? keyText(options.key) : undefined;
   if (key === undefined && isUnique(job.options, options)) throw invalid("key", `${job.type} is unique while unfinished, so it needs one`);
   const fields = jobFields(link, job, options);
-  fields["payload"] = await checkedPayload(job, given, "payload", link);
-  const namespace = key === undefined && !isRelativeQueue(fields["queue"]) ? link.options.namespace : await link.namespace();
-  if ("queue" in fields) fields["queue"] = queueIn(namespace as string, fields["queue"]);
-  fields["job_id"] = key === undefined ? randomId(link.system) : await derivedId(namespace as string, job.type, key);
-  fields["namespace"] = namespace;
-  return fields as WireJob;
+  const needsNamespace = key !== undefined || isRelativeQueue(fields["queue"]);
+  return andThen(checkedPayload(job, given, "payload"), (payload) =>
+    andThen(needsNamespace ? link.namespace() : link.options.namespace, (namespace) => {
+      if ("queue" in fields) fields["queue"] = queueIn(namespace as string, fields["queue"]);
+      const id = key === undefined ? randomId(link.system) : derivedId(namespace as string, job.type, key);
+      return andThen(id, (jobId) => Object.assign(fields, { payload, job_id: jobId, namespace }));
+    }),
+  );
 }
 
-export async function prepareSet(link: ClusterLink, job: JobDefinition, payload: unknown, options: SetJobOptions): Promise<PreparedSet> {
+export function prepareSet(link: ClusterLink, job: JobDefinition, payload: unknown, options: SetJobOptions): Eventually<PreparedSet> {
   const key = keyText(options?.key);
   checkNames(options, SET_OPTIONS);
   const { atLatest, restart, keepSignals, ...others } = options;
@@ -49,14 +51,10 @@ export async function prepareSet(link: ClusterLink, job: JobDefinition, payload:
     ...(restart === true && { restart }),
     ...(keepSignals === true && { keep_signals: true }),
   };
-  return { job: await prepareJob(link, job, payload, { ...others, key }), parameters };
+  return andThen(prepareJob(link, job, payload, { ...others, key }), (prepared) => ({ job: prepared, parameters }));
 }
 
-/** `cancel` has always ignored a further argument, such as the index that `map` passes, so it refuses no option. */
-export function stopsRunning(options: unknown): boolean {
-  return isObject(options) && Boolean(options["running"]);
-}
-
-export function isFinal(options: unknown): boolean {
-  return isObject(options) && Boolean(options["final"]);
+export function cancelFlags(options: unknown = {}, more: readonly "dryRun"[] = []): Record<"running" | "final" | "dryRun", boolean> {
+  checkNames(options, ["running", "final", ...more]);
+  return { running: flagIn(options, "running"), final: flagIn(options, "final"), dryRun: flagIn(options, "dryRun") };
 }

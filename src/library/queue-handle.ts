@@ -1,10 +1,9 @@
 // Implements `pawl.queue`, with which an application limits and pauses the queues of its namespace. It acts as their owner even with an
 // admin's token, so that it never changes what an operator has set.
 
-import { asksForDryRun } from "../base/dry-run.ts";
 import { durationMsOf } from "../base/duration-option.ts";
 import type { Queue } from "../client/types.ts";
-import { checkNames, hasCode, invalid } from "./errors.ts";
+import { checkNames, checkNoMore, hasCode, invalid } from "./errors.ts";
 import { isoDuration } from "./fields.ts";
 import { jobsHandle } from "./job-set.ts";
 import type { Lifetime } from "./lifetime.ts";
@@ -26,21 +25,19 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
   const path = async (): Promise<string> => `${API}/queues/${encodeURIComponent(await fullName())}`;
   const change = <T>(method: "PUT" | "POST", rest: string, body?: object): Promise<T> =>
     inOrder(async () => link.json<T>({ method, path: `${await path()}${rest}?namespace=${await link.namespace()}`, body, change: true }));
-  const isDry = (given: unknown): boolean => {
-    if (asksForDryRun(given)) link.warnOnce("dry queue", "a queue has no dry run, so the call changed nothing");
-    return asksForDryRun(given);
-  };
-  const handle: QueueHandle = {
-    async set(limits, second?: unknown) {
-      const body = changeOf(limits);
-      return isDry(second) ? handle.status() : snapshotOf(await change<Queue>("PUT", "", body));
+  return {
+    async set(limits, ...more: unknown[]) {
+      checkNoMore("set", more);
+      return snapshotOf(await change<Queue>("PUT", "", changeOf(limits)));
     },
-    async pause(options = {}, second?: unknown) {
+    async pause(options = {}, ...more: unknown[]) {
+      checkNoMore("pause", more);
       checkNames(options, ["reason"]);
-      if (!isDry(second)) await change("POST", "/pause", options);
+      await change("POST", "/pause", options);
     },
-    async resume(options?: unknown) {
-      if (!isDry(options)) await change("POST", "/resume");
+    async resume(...more: unknown[]) {
+      checkNoMore("resume", more);
+      await change("POST", "/resume");
     },
     status: () =>
       inOrder(async () => {
@@ -52,9 +49,11 @@ export function queueHandle({ link, life, inOrder }: QueueHandleParts, name: str
           return { concurrency: undefined, rate: undefined, burst: 0, fair: false, paused: undefined };
         }
       }),
-    jobs: () => jobsHandle(link, { queue: name }, life),
+    jobs(...more: unknown[]) {
+      checkNoMore("jobs", more);
+      return jobsHandle(link, { queue: name }, life);
+    },
   };
-  return handle;
 }
 
 function changeOf(limits: QueueLimits): object {

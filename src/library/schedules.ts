@@ -56,7 +56,7 @@ async function prepareSchedule(link: ClusterLink, name: string, schedule: Schedu
   if ((options.cron ?? options.every) === undefined) throw invalid(field, "needs `cron` or `every`");
   const key = keyText("key" in options ? options.key : name);
   const fields = jobFields(link, job, { ...options, key });
-  const payload = await storedPayload(job, given, `${field}.payload`, link);
+  const payload = await storedPayload(job, given, `${field}.payload`);
   const namespace = await link.namespace();
   return { ...fields, queue: queueIn(namespace, fields["queue"]), payload, job_id: await derivedId(namespace, job.type, key) };
 }

@@ -1,24 +1,26 @@
 // Prepares and sends signals, for a connection and for its outbox.
 
 import { PawlError } from "../base/errors.ts";
+import { andThen, type Eventually } from "../base/eventually.ts";
 import { isObject } from "../base/values.ts";
 import { signalSizeProblem } from "../definition/steps.ts";
-import { checkNames, invalid } from "./errors.ts";
+import { checkNames, checkNoMore, invalid } from "./errors.ts";
 import { randomId, referenceOf } from "./ids.ts";
 import { API, jobPath, type ClusterLink } from "./link.ts";
 import { JsonText, checkJson } from "./payload.ts";
-import { idOf, prepareJob } from "./prepare.ts";
+import { idFor, prepareJob } from "./prepare.ts";
 import type { JobDefinition, JobKey, JobReference } from "./types.ts";
 import type { SignalOptions } from "./workflow-types.ts";
 
 export type SignalBody = { readonly topic?: unknown; readonly value?: unknown; readonly id?: unknown; readonly start?: unknown };
 
 /** `to` is the id of a job, or with `isRun`, of an execution. */
-export type PreparedSignal = { readonly to: Promise<string>; readonly isRun: boolean; readonly body: Promise<SignalBody> };
+export type PreparedSignal = { readonly to: Eventually<string>; readonly isRun: boolean; readonly body: Eventually<SignalBody> };
 
-/** Takes the arguments of `signal`, in either form. The value is read before the first `await`. */
+/** Takes the arguments of `signal`, in either form. The value is read at once. */
 export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unknown[]): PreparedSignal {
   const job = isObject(target) && "options" in target ? (target as JobDefinition) : undefined;
+  checkNoMore("signal", rest.slice(job ? 4 : 3));
   const [key, topic, given, options = {}] = (job ? rest : [undefined, ...rest]) as [JobKey, unknown, unknown, SignalOptions?];
   checkNames(options, job ? ["id", "start", "largeValues"] : ["id", "largeValues"]);
   if (typeof topic !== "string" || topic === "") throw invalid("topic", "expected a text that isn't empty");
@@ -27,8 +29,8 @@ export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unk
   const isRun = isObject(target) && !("id" in target) && "executionId" in target;
   const id = job ? undefined : referenceOf(isRun ? String(target["executionId"]) : (target as JobReference)).id;
   const start = job && "start" in options ? prepareJob(link, job, options.start, { key, ...(largeValues && { largeValues }) }) : undefined;
-  const body = Promise.resolve(start).then((prepared) => ({ ...own, start: prepared }));
-  return { to: job ? idOf(link, job, key) : Promise.resolve(id as string), isRun, body };
+  const body = andThen(start, (prepared) => ({ ...own, start: prepared }));
+  return { to: job ? idFor(link, job, key) : (id as string), isRun, body };
 }
 
 function valueText(value: unknown, hasLargeValues: boolean): JsonText | undefined {

@@ -62,4 +62,13 @@ export const libraryLimits = {
   outboxRowsMax: 500,
   outboxPollMs: 200,
   outboxRetryMs: 1_000,
+  /** How long a row that must wait is left out, and how often the sender says so. */
+  outboxDeferMs: 3_000,
+  outboxWarnMs: 30_000,
+  /** A sender renews its lock this often. The database frees it after `outboxLockMs` of silence, before another sender's query gives up. */
+  outboxRenewMs: 5_000,
+  outboxLockMs: 20_000,
+  outboxQueryMs: 30_000,
+  /** How long a sender that stops still waits for its database. */
+  outboxStopMs: 2_000,
 } as const;

@@ -8,7 +8,12 @@ export const silenceLimits = {
   checkMs: 1_000,
   /** How many connections a check tries: at first, and once the address is known to lead to several members. */
   checksMin: 3,
-  checksMax: 8,
+  /** The copy is then the eleventh request after the first, so a round-robin proxy sends it elsewhere. Every other check has one fewer. */
+  checksMax: 10,
+  /** A call that has used up its time on one silent member gets this long to reach another. */
+  lastTryMs: 3_000,
+  /** How many calls that have given up are stopped at once. */
+  stopsAtOnceMax: 16,
   /** How long new calls avoid a silent address. */
   avoidMs: 30_000,
   addressesMax: 256,

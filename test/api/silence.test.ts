@@ -35,6 +35,8 @@ class Network {
   readonly caller: Caller;
   rotation = ["a", "b", "c"];
   takesCopies = true;
+  /** Like nginx, the balancer then picks a member for each request, and not for each connection. */
+  balancesRequests = false;
   checks = 0;
   private readonly silences = new Map<string, number>();
   private dials = 0;
@@ -73,7 +75,7 @@ class Network {
       const member =
         kept.pop() ?? (request.server === "lb" ? (this.rotation[this.dials++ % this.rotation.length] as string) : request.server);
       const response = await this.exchange(request, member);
-      kept.push(member);
+      if (!this.balancesRequests) kept.push(member);
       return response;
     };
     return { send, close: async () => undefined };
@@ -307,4 +309,42 @@ test("the first copy's refusal doesn't count once another is on its way, and an 
   second.calls[0]?.reply();
   await second.pass(0);
   assert.deepEqual([slow.value, second.calls.length], ["a", 2]);
+});
+
+for (const count of [2, 3, 4, 5, 7, 9, 11]) {
+  test(`behind a round-robin proxy with ${count} members, a copy soon reaches one that answers`, async () => {
+    const network = new Network("lb");
+    network.balancesRequests = true;
+    network.rotation = Array.from({ length: count }, (_, at) => `m${at}`);
+    for (let call = 0; call < 2 * count; call++) network.start(ENQUEUE);
+    await network.pass(0);
+    network.frozen.add("m0");
+    const enqueue = network.start(ENQUEUE);
+    await network.pass(4_500);
+    assert.match(String(enqueue.value), /^m[1-9]/);
+  });
+}
+
+test("a patient call ends after one timeout and a last try, and the next change first stops its requests", async () => {
+  const network = new Network();
+  const caller = new Caller({ ...network.options(["a", "b"]), patienceMs: 3_000 });
+  for (const member of "ab") network.frozen.add(member);
+  const enqueue = network.start(ENQUEUE, caller);
+  await network.pass(limits.clientTimeoutMs + silenceLimits.lastTryMs + 100);
+  assert.equal((enqueue.value as PawlError).outcome, "unknown");
+  const [id] = String(network.calls[0]?.headers["pawl-call"]).split(".");
+  const held = network.calls.splice(0).length;
+  const cancel: ClientCall = { method: "DELETE", path: "/api/v1/jobs/j", change: true };
+  const blocked = network.start(cancel, caller);
+  await network.pass(limits.clientTimeoutMs + silenceLimits.lastTryMs + 100);
+  assert.equal((blocked.value as PawlError).outcome, "rejected");
+  assert.ok(network.calls.splice(0).every(({ method }) => method === "POST"));
+  network.frozen.clear();
+  await network.pass(limits.clientTimeoutMs);
+  const cancels = [network.start(cancel, caller), network.start(cancel, caller)];
+  await network.pass(3_000);
+  const [stopId, copy] = String(network.calls.findLast(({ method }) => method === "POST")?.headers["pawl-call"]).split(".");
+  assert.ok(stopId === id && Number(copy) >= held);
+  assert.match(network.calls.map(({ method }) => method).join(), /^(POST,)+DELETE,DELETE$/);
+  assert.match(cancels.map(({ value }) => value).join(), /^[ab],[ab]$/);
 });

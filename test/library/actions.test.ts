@@ -142,19 +142,7 @@ test("an older server's missing route isn't taken for a missing job", async () =
   }
 });
 
-test("a set warns of the arguments that it ignores", async (t) => {
-  const warn = t.mock.method(console, "warn", () => undefined);
-  const { pawl, resize } = await start(t);
-  const set = pawl.jobs(resize);
-  await set.counts({ completed: true });
-  await Promise.all([{}].map(set.cancel));
-  assert.equal(warn.mock.callCount(), 0);
-  await set.counts({ labels: { team: "a" } });
-  await Reflect.apply(set.cancel, set, [{}, { running: true }]);
-  assert.match(warn.mock.calls.map((call) => call.arguments).join(), /counts.*ignores labels.*cancel.*ignores running/);
-});
-
-test("a set's dry run counts the jobs and changes none, in either argument", async (t) => {
+test("a set's dry run counts the jobs and changes none", async (t) => {
   const { pawl, resize, broken } = await start(t);
   broken.add("bad");
   const { id } = await pawl.enqueue(resize, "bad");
@@ -172,7 +160,6 @@ test("a set's dry run counts the jobs and changes none, in either argument", asy
     [set.setAside, { id }],
   ] as const;
   for (const [call, filter] of calls) {
-    assert.equal((await Reflect.apply(call, set, [filter, { dryRun: true }])).changed, 1);
     assert.equal((await call({ ...filter, dryRun: true })).changed, 1);
     await pawl.advance("1s");
     assert.deepEqual(await set.counts(), before, call.name);

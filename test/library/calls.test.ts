@@ -52,7 +52,7 @@ test("calls that fail together all try the next server, and give up in the end",
   const cluster = new Scripted();
   const calls = ["x", "y", "z"].map((id) => assert.rejects(cluster.pawl.cancel(id), { code: "unavailable", outcome: "unknown" }));
   for (const expected of ["aaa", "bbb", "ccc", "aaa"]) {
-    const requests = await cluster.sent(6_000);
+    const requests = await cluster.sent(4_000);
     assert.equal(requests.map(({ server }) => server).join(""), expected);
     for (const { lose } of requests) lose();
   }

@@ -49,7 +49,7 @@ test("H50e: erasing a workflow takes its descendants, and a dry run changes noth
   await pawl.advance();
   assert.deepEqual(told(await pawl.erase(id, { dryRun: true })), ["k", "leaf", "other", "own"]);
   await assert.rejects(pawl.erase(id, { dry_run: true } as never), { code: "invalid" });
-  await pawl.erase({ id, dryRun: true } as never);
+  await assert.rejects(pawl.erase({ id, dryRun: true } as never), { code: "invalid" });
   assert.equal((await pawl.client.jobs.get(id)).removed, undefined);
   assert.deepEqual(told(await pawl.erase(top, "k")), ["k", "leaf", "other", "own"]);
 });

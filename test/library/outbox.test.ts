@@ -7,7 +7,7 @@ import { defineJob } from "../../src/library/index.ts";
 import { libraryLimits } from "../../src/limits/library.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { sized } from "../support/depth.ts";
-import { Scripted } from "./support.ts";
+import { Scripted, dated } from "./support.ts";
 
 function database(): DatabaseSync {
   const db = new DatabaseSync(":memory:");
@@ -100,7 +100,8 @@ test("a gateway's 404 or 5xx neither drops nor refuses a row", async () => {
   for (const status of [404, 500]) {
     for (const call of ["enqueue", "set", "cancel"] as const) {
       const [cluster, db] = [new Scripted(), database()];
-      await cluster.pawl.outbox(db)[call](note, 1, { key: 1 });
+      const outbox = cluster.pawl.outbox(db);
+      await (call === "cancel" ? outbox.cancel(note, 1) : outbox[call](note, 1, { key: 1 }));
       const failed = assert.rejects(cluster.pawl.sendOutbox(db, { once: true }), { code: "unavailable" });
       for (let round = 0; round < 6; round++) for (const { refuse } of await cluster.sent(10_000)) refuse(status, "Not Pawl");
       await failed;
@@ -109,58 +110,120 @@ test("a gateway's 404 or 5xx neither drops nor refuses a row", async () => {
   }
 });
 
-test("a builder that was never executed is refused, and a DataSource gets a warning", async () => {
-  const { pawl, warnings } = new Scripted();
+test("whatever would insert no row, or one that survives a rollback, is refused", async () => {
+  const { pawl } = new Scripted();
   const [note, query] = [defineJob("note"), async () => []];
-  await assert.rejects(pawl.outbox(() => ({ execute: query })).enqueue(note), /add \.execute\(\)/);
+  for (const insert of [() => ({ execute: query }), async () => ({ execute: query })]) {
+    await assert.rejects(pawl.outbox(insert).enqueue(note), /query builder/);
+  }
   await pawl.outbox(() => Object.assign(query(), { execute: query })).enqueue(note);
-  const manager = { query, getRepository: query, transaction: query, queryRunner: {} };
-  const source = { query, createQueryRunner: query };
-  await pawl.outbox(manager).enqueue(note);
-  assert.equal(warnings.length, 0);
-  await pawl.outbox(source).enqueue(note);
-  assert.match(warnings.join(), /survive a rollback/);
+  await pawl.outbox({ query, getRepository: query, transaction: query, queryRunner: {} } as never).enqueue(note);
+  assert.throws(() => pawl.outbox({ query, createQueryRunner: query } as never), /outside your transaction/);
+  const queueing = { prepare: assert.fail, exec: assert.fail, parallelize: assert.fail };
+  await assert.rejects(pawl.outbox(queueing as never).enqueue(note), /better-sqlite3/);
 });
 
-test("a returned builder that may have been executed gets only a warning", async () => {
-  const { pawl, warnings } = new Scripted();
-  const builder = { execute: async () => undefined };
-  for (const insert of [async () => builder, () => (builder.execute(), builder)]) await pawl.outbox(insert).enqueue(defineJob("note"));
-  assert.match(warnings.join("\n"), /^.*query builder.*$/);
+test("in a synchronous transaction, each row commits and rolls back with it", async () => {
+  const [{ pawl }, db] = [new Scripted(), database()];
+  const [note, when] = [defineJob("note", { input: dated }), new Date(0)];
+  const rowsAfter = async (end: string): Promise<number> => {
+    const outbox = pawl.outbox(db);
+    db.exec("BEGIN");
+    const calls = [
+      outbox.enqueue(note, { when }, { key: 1 }),
+      outbox.set(note, { when }, { key: 2 }),
+      outbox.cancel(note, 3),
+      outbox.signal("shop:order:4", "paid"),
+    ];
+    db.exec(end);
+    await Promise.all(calls);
+    return db.prepare("SELECT id FROM pawl_outbox").all().length;
+  };
+  assert.deepEqual([await rowsAfter("ROLLBACK"), await rowsAfter("COMMIT")], [0, 4]);
+  db.exec("BEGIN");
+  const late = pawl.outbox(db).enqueue(note, { when }, { key: "x".repeat(200) });
+  db.exec("ROLLBACK");
+  await assert.rejects(late, /ended before its row/);
+  assert.equal(db.prepare("SELECT id FROM pawl_outbox").all().length, 4);
 });
 
-test("waiting for a row without a limit gets one warning", async () => {
-  const { pawl, warnings } = new Scripted();
-  const row = await pawl.outbox(async () => undefined).enqueue(defineJob("note"));
-  const waits = [pawl.result(row.id), pawl.result(row, { timeout: "1s" }), pawl.result(row, { signal: new AbortController().signal })];
-  const early = warnings.length;
-  await Promise.allSettled([...waits, pawl.result(row), pawl.result(row), pawl.close()]);
-  assert.equal(early, 0);
-  assert.match(warnings.join("\n"), /^.*rolled back.*timeout$/);
+/** Sends five rows for ten seconds. `refusalOf` gives a proxy's status for a request's payloads, or Pawl's reason for one of them. */
+async function sendThrough(refusalOf: (payloads: unknown[], atMs: number) => number | undefined, busy?: number) {
+  const [cluster, db, note] = [new Scripted(), database(), defineJob<number>("note")];
+  const outbox = cluster.pawl.outbox(db);
+  for (const key of [1, 2, 3, 4]) await outbox.enqueue(note, key, { key, ...(key % 2 === 0 && { concurrencyKey: "even" }) });
+  await outbox.cancel(note, 5, { final: true });
+  const sending = cluster.pawl.sendOutbox(db);
+  const paths: string[] = [];
+  const error = { code: "conflict", reason: "being_cancelled", message: "not yet", outcome: "rejected" };
+  for (let atMs = 0; atMs < 10_000; atMs += 100) {
+    for (const { lines, path, reply, refuse } of await cluster.sent(100)) {
+      const status = refusalOf(
+        lines.map(({ payload }) => payload),
+        atMs,
+      );
+      paths.push(path);
+      const replies = lines.map(({ payload }, at) => ({ line: at + 1, ...(payload === busy ? { error } : { status: "submitted" }) }));
+      if (status !== undefined) refuse(status, "Not Pawl");
+      else if (lines.length === 1 && lines[0]?.["payload"] === busy) refuse(409, "conflict", undefined, "not yet", error.reason);
+      else reply(...(lines.length > 1 ? replies : [{ status: "submitted" }]));
+    }
+  }
+  await Promise.all([cluster.pawl.close(), sending]);
+  const left = db.prepare("SELECT job_id, error FROM pawl_outbox").all();
+  return {
+    left: left.map((row) => `${String(row["job_id"]).at(-1)}${row["error"] === null ? "" : "!"}`),
+    paths,
+    warnings: cluster.warnings,
+  };
+}
+
+test("a proxy's passing refusal marks no row", async () => {
+  for (const status of [400, 401, 403]) {
+    const { left, warnings, paths } = await sendThrough((_, atMs) => (atMs < 3_000 ? status : undefined));
+    assert.deepEqual(left, []);
+    assert.match(warnings.join(), /isn't Pawl's/);
+    assert.match(paths.join(), /note%3A5\?finished=leave&final=true/);
+  }
 });
 
-test("a writer whose clock is ahead doesn't wait forever for a cancelled job", async () => {
-  const { pawl, note } = await started();
-  const { id } = await pawl.enqueue(note, "a", { in: "1h" });
-  const receipt = `outbox-${pawl.now().getTime() + 5_000}`;
-  await pawl.cancel(id);
-  await pawl.advance("1d");
-  // The replicated clock moves only with a change.
-  await pawl.enqueue(note, "b");
-  assert.equal((await pawl.status({ id, receipt })).status, "cancelled");
+test("a row that a proxy always refuses holds up only its own key, and is named", async () => {
+  const blocked = await sendThrough((payloads) => (payloads.includes(2) ? 403 : undefined));
+  assert.deepEqual(blocked.left, ["2", "4"]);
+  assert.match(blocked.warnings.join("\n"), /^outbox row 2 waits: .*403.*$/);
+  assert.deepEqual((await sendThrough((payloads) => (payloads.includes(2) ? 413 : undefined))).left, ["2!"]);
 });
 
-test("H38: a unique row runs once however often it is sent, and result() waits for its run", async () => {
-  const { pawl, note, ran, db, insert, outbox, send } = await started();
-  const unique = { key: "k", unique: "unfinished" } as const;
-  await (await pawl.enqueue(note, "old", unique)).result();
-  const first = await outbox.enqueue(note, "first", unique);
-  const { job } = db.prepare("SELECT job FROM pawl_outbox").get() as { job: string };
-  const second = await outbox.enqueue(note, "second", unique);
-  const results = Promise.all([first, second].map((row) => pawl.result(row)));
-  await send();
-  assert.deepEqual(await results, ["first", "first"]);
-  insert(first.id, job);
-  await send();
-  assert.deepEqual(ran, ["old", "first"]);
+test("a row whose job is still being cancelled waits, and the others go on", async () => {
+  assert.deepEqual((await sendThrough(() => undefined, 1)).left, ["1"]);
+});
+
+test("a sender leaves a stalled connection, says so, and stops without the database", async () => {
+  const cluster = new Scripted();
+  const released: unknown[] = [];
+  const connection = { query: () => new Promise(() => undefined), release: (isBroken: unknown) => released.push(isBroken) };
+  const sending = cluster.pawl.sendOutbox({ idleCount: 0, connect: async () => connection } as never);
+  for (const ms of [0, libraryLimits.outboxQueryMs, libraryLimits.outboxRetryMs]) await cluster.sent(ms);
+  assert.deepEqual(released, [true]);
+  assert.match(cluster.warnings.join(), /the database doesn't respond/);
+  const closing = cluster.pawl.close();
+  await cluster.sent(libraryLimits.outboxStopMs);
+  await Promise.all([closing, sending]);
+  assert.deepEqual(released, [true, true]);
+});
+
+test("a sender whose lock has expired sends nothing more", async () => {
+  const [cluster, db, note] = [new Scripted(), database(), defineJob("note")];
+  for (const key of [1, 2]) await cluster.pawl.outbox(db).cancel(note, key);
+  const query = async (sql: string): Promise<unknown> => {
+    if (sql === "SELECT 1") throw new Error("terminating connection");
+    return { rows: sql.startsWith("SELECT id") ? db.prepare(sql).all() : [] };
+  };
+  const pool = { idleCount: 0, connect: async () => ({ query, release: () => undefined }) };
+  const failed = assert.rejects(cluster.pawl.sendOutbox(pool, { once: true }), /terminating/);
+  const first = await cluster.one();
+  await cluster.sent(libraryLimits.outboxRenewMs);
+  first.reply({});
+  assert.deepEqual(await cluster.sent(), []);
+  await failed;
 });

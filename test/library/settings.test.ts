@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defineJob, defineWorkflow, type JobDefinition } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow } from "../../src/library/index.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { Application, inTurn } from "../lifecycle/application.ts";
 
@@ -28,15 +28,6 @@ test("a concurrency key can be any text or whole number, and is stored as Python
     return (await pawl.client.jobs.get(id)).concurrency_key;
   });
   assert.deepEqual(stored, ["7", "😀".repeat(128), "a__#3f0a198324e9d2bb", `${"x".repeat(100)}#e218bc7ffe0ce8d5`]);
-});
-
-test("a setting that JSON would lose gives one warning", async () => {
-  const job: JobDefinition = defineJob("job", { run, concurrencyKey: run, retry: { attempts: run }, labels: new Map() } as never);
-  await using app = await Application.start([job]);
-  await app.pawl.enqueue(job, 1, { retry: { delay: 5 } });
-  await app.pawl.enqueue(job, 2);
-  const named = app.warnings.map((warning) => warning.split("`")[1]);
-  assert.deepEqual(named, ["retry.attempts", "concurrencyKey", "labels"]);
 });
 
 test('":mail" is that queue of the namespace, however the job is created', async () => {

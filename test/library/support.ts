@@ -17,7 +17,7 @@ type Fields = Record<string, unknown>;
 export type Exchange = TransportRequest & {
   readonly lines: Fields[];
   reply(...lines: object[]): void;
-  refuse(status: number, code: string, field?: string, detail?: string): void;
+  refuse(status: number, code: string, field?: string, detail?: string, reason?: string): void;
   lose(): void;
 };
 
@@ -57,8 +57,8 @@ export class Scripted {
         ...request,
         lines: texts.filter(Boolean).map((text) => JSON.parse(text) as Fields),
         reply: (...lines) => answer(200, lines),
-        refuse: (status, code, field, detail = field ? `${field}: unknown field` : code) =>
-          answer(status, [{ code, field, detail, outcome: "rejected" }]),
+        refuse: (status, code, field, detail = field ? `${field}: unknown field` : code, reason?) =>
+          answer(status, [{ code, field, detail, outcome: "rejected", ...(reason && { reason, type: `urn:pawl:problem:${code}` }) }]),
         lose,
       });
     });

@@ -87,17 +87,17 @@ export const upserts: readonly Mutant[] = [
     put: "key",
   }),
   mutant("H28i", "the sender sees only one page of rows", outbox, {
-    file: "src/library/outbox.ts",
+    file: "src/library/outbox-sender.ts",
     find: "unsure.length > 0",
     put: "false",
   }),
   mutant("H28j", "a refused last row leaves its job on hold", outbox, {
-    file: "src/library/outbox.ts",
+    file: "src/library/outbox-sender.ts",
     find: "if (isRowsFault(error)) await",
     put: "if (false) await",
   }),
   mutant("H28j", "jobs on hold block a quota", outbox, {
-    file: "src/library/outbox.ts",
+    file: "src/library/outbox-sender.ts",
     find: 'hasCode(obstacle, "capacity")',
     put: "false",
   }),

@@ -101,7 +101,9 @@ class RequestsTest(unittest.TestCase):
         with self.assertRaises(pawl.OutcomeUnknown) as caught:
             enqueue()
         enqueue(idempotency_key=caught.exception.idempotency_key)
-        self.assertEqual(*((each.body, each.headers["idempotency-key"]) for each in requests))
+        first, stop, again = requests
+        self.assertEqual((stop.body, stop.headers["pawl-call"]), (b"\n", first.headers["pawl-call"][:-1] + "1"))
+        self.assertEqual(*((each.body, each.headers["idempotency-key"]) for each in (first, again)))
         sent = json.loads(requests[0].body)
         self.assertEqual((sent["job_id"], sent["timeout"], sent["payload"]), (str(ID), "PT30S", {"price": "1"}))
         self.assertRaisesRegex(pawl.Rejected, "needs a datetime", enqueue, idempotency_key="mine")
@@ -201,7 +203,7 @@ class RequestsTest(unittest.TestCase):
         self.assertRaises(TimeoutError, jobs.result, "j", timeout=0)
 
     def test_waiting_sets_collapse_but_not_across_a_cancellation(self):
-        lanes, sent, release = Lanes(), [], threading.Event()
+        lanes, sent, release = Lanes(lambda: 15), [], threading.Event()
         with ThreadPoolExecutor(5) as pool:
             replies = []
             for name in "first", "dropped", "newest", "cancel", "last":

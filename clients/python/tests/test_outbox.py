@@ -1,6 +1,7 @@
 """The outbox against a real node, which test/python/outbox.test.ts starts. DATABASE_URL names an empty database instead of SQLite."""
 
 import contextlib
+import json
 import os
 import re
 import sqlite3
@@ -14,7 +15,7 @@ from pathlib import Path
 from unittest import mock
 
 import pawl
-from pawl import outbox
+from pawl import _outbox_connection, outbox
 from pawl._databases import connector
 from pawl.testing import TestPawl
 from support import closed_port, scripted, until
@@ -157,10 +158,51 @@ class OutboxTest(unittest.TestCase):
             self.cursor.execute("DELETE FROM pawl_outbox")
             outbox.cancel(self.cursor, "j") if instructions is None else self.add("j", pawl=instructions)
             self.database.commit()
-            for status in 404, 500:
+            for status in 400, 401, 403, 404, 500:
                 with pawl.Client(scripted(self, (status, b"page not found")).url, attempts=1) as gateway:
                     self.assertRaises(pawl.PawlError, outbox.Sender(self.connect, gateway).send)
                 self.assertEqual(self.left(), [("j", None)])
+
+    def test_a_row_that_a_proxy_always_refuses_holds_up_only_its_own_key(self):
+        def proxy(request):
+            lines = [json.dumps({"line": at + 1}) for at in range(len(request.body.splitlines()))]
+            return (status, b"refused") if b"row-2" in request.body else (200, "\n".join([*lines, '{"done": true}']).encode())
+
+        for status, left in (403, [("row-2", False), ("row-4", False)]), (413, [("row-2", True)]):
+            self.cursor.execute("DELETE FROM pawl_outbox")
+            for number in range(1, 6):
+                self.add(f"row-{number}", concurrency_key="odd" if number % 2 else "even")
+            self.database.commit()
+            with pawl.Client(scripted(self, proxy).url, attempts=1) as gateway, self.assertLogs("pawl.outbox") as logs:
+                with contextlib.closing(outbox.Sender(self.connect, gateway)) as sender:
+                    sender.send()
+            self.assertEqual([(job_id, error is not None) for job_id, error in self.left()], left)
+            self.assertIn(str(status), logs.output[0])
+
+    def test_a_function_or_a_sqlite_connection_inserts_the_row(self):
+        rows = []
+        outbox.add(rows.append, pawl.job("noop", job_id="collected"))
+        self.assertEqual([(row["job_id"], json.loads(row["job"])["job_type"]) for row in rows], [("collected", "noop")])
+        with contextlib.closing(sqlite3.connect(":memory:")) as own:
+            own.execute("CREATE TABLE pawl_outbox (job_id, job)")
+            outbox.cancel(own, "direct")
+            self.assertEqual(own.execute("SELECT * FROM pawl_outbox").fetchall(), [("direct", None)])
+
+    def test_a_sender_leaves_a_stalled_connection_and_stops_without_the_database(self):
+        self.add("after-stall", at=LATER)
+        self.database.commit()
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+        stalled = mock.Mock(**{"cursor.return_value.execute.side_effect": lambda *_: is_over.wait()})
+        connections = iter([lambda: stalled, self.connect])
+        sender = outbox.Sender(lambda: next(connections)(), client)
+        with mock.patch.object(_outbox_connection, "QUERY_SECONDS", 0):
+            self.assertRaisesRegex(TimeoutError, "doesn't respond", sender.send)
+        self.assertEqual(sender.send(), (1, 0))
+        sender.close()
+        sender = outbox.Sender(lambda: (sender.stop(), stalled)[1], client)
+        with mock.patch.multiple(_outbox_connection, QUERY_SECONDS=3600, STOP_SECONDS=0):
+            sender.run()
 
     def test_bad_instructions_and_another_type_are_set_aside(self):
         for bad in 1, {"cancel": "yes"}, {"if_exists": "replace"}, {"if_exists": "x"}, {"cancel": True, "idempotency_key": "\n"}, {"x": 1}:
@@ -173,7 +215,7 @@ class OutboxTest(unittest.TestCase):
 
     def test_the_lock_works_on_a_mysql_without_md5(self):
         with mock.patch.object(outbox, "_fetch", side_effect=[[("9.6.0",)], Exception(1305, "no MD5"), [("abc",)], [(1,)]]):
-            self.assertEqual(outbox._wait_for_turn(mock.Mock()), "DO RELEASE_LOCK('pawl_outbox.abc')")
+            self.assertIn("RELEASE_LOCK('pawl_outbox.abc')", outbox._wait_for_turn(mock.Mock()))
 
     def test_a_bad_row_is_set_aside_and_blocks_nothing(self):
         texts = ["{", "[]", "", '{"job_type": "noop", "payload": 1e999}', '{"job_type": "noop", "priority": "x"}', '{"job_type": "noop"}']

@@ -46,7 +46,7 @@ class SettingsTest(unittest.TestCase):
         with test_pawl([plain]) as jobs:
             for key, stored in cases.items():
                 self.assertEqual(jobs.client.jobs.get(jobs.enqueue(plain, 1, concurrency_key=key).id)["concurrency_key"], stored)
-            with self.assertRaises((TypeError, pawl.Rejected)):
+            with self.assertRaisesRegex(pawl.Rejected, "concurrency_key: .*function"):
                 jobs.enqueue(plain, 1, concurrency_key=lambda payload: payload)
 
     def test_a_queue_that_starts_with_a_colon_is_in_the_namespace(self):
@@ -60,17 +60,10 @@ class SettingsTest(unittest.TestCase):
             self.assertEqual(jobs.queue(":mail").jobs().counts().waiting, 2)
             self.assertTrue(jobs.queue("shop:mail").status().paused)
 
-    def test_a_setting_without_effect_gives_one_warning(self):
-        scan = define("scan", unique="unfinished", misfire="fire_all", keep={"completed": "1h"}, queue="scans")
-        caller = caller_of(scan)
-        with test_pawl([scan, caller]) as jobs, self.assertLogs("pawl") as logs:
+    def test_two_queues_with_one_name_give_one_warning(self):
+        scan = define("scan", queue="scans")
+        with test_pawl([scan]) as jobs, self.assertLogs("pawl") as logs:
             for _ in range(2):
-                jobs.set(scan, 1, key="system", every="1h")
-                jobs.set_schedules("system", [pawl.Schedule(scan, 1, every="1h")])
-                jobs.enqueue_many(scan, [1], key=1, then=scan)
-                jobs.enqueue(caller, 1).result()
+                jobs.enqueue(scan, 1)
                 jobs.queue(":scans")
-        expected = "`keep`.*schedule", "`unique`.*enqueue_many", "`unique`.*summary", "`misfire`", "`unique`.*call", "different queues"
-        self.assertEqual(len(logs.output), len(expected), logs.output)
-        for line, pattern in zip(logs.output, expected):
-            self.assertRegex(line, pattern)
+        self.assertRegex("\n".join(logs.output), "^.*different queues.*$")

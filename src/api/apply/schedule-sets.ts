@@ -31,6 +31,8 @@ import { parseSpec } from "./desired-state.ts";
 import { applyItem, checkAllowed, examine, type ApplyContext, type Decided } from "./routes.ts";
 
 type Step = Decided<ApplyItem>;
+/** `once` is the key of the request's first beginning. It is emptied once that has been used. */
+type SetRequest = { readonly origin: ChangeOrigin; once: Pick<ChangeOrigin, "key" | "bodyHash"> };
 
 export function scheduleSetRoutes(backend: Backend, system: System): Route[] {
   return [declareRoute(backend, system), resetRoute(backend)];
@@ -49,10 +51,15 @@ function declareRoute(backend: Backend, system: System): Route {
       const items = itemsOf(jobs, namespace);
       const types = jobs.map(({ job_type: type }) => String(type));
       const context = { backend, known: declaringAll(backend, types), caller, set: scheduleSetName(namespace, name), mayAdopt: true };
-      const keyless = { ...origin, key: undefined, bodyHash: undefined };
+      // A later copy of the call learns from this key that an earlier one has begun (H56).
+      const key = origin.key ?? origin.call?.id;
+      const request = {
+        origin: { ...origin, key: undefined, bodyHash: undefined },
+        once: key === undefined ? {} : { key, bodyHash: origin.bodyHash ?? "" },
+      };
       // The processes of one deployment start together. Whichever loses the race usually finds that nothing is left to do.
       for (let left = limits.applyPlansMax; left > 0; left--) {
-        const result = await reconcile({ ...context, nowMs: system.wallMs() }, items, version, keyless).catch(unlessOvertaken);
+        const result = await reconcile({ ...context, nowMs: system.wallMs() }, items, version, request).catch(unlessOvertaken);
         if (result !== undefined) return { body: result };
       }
       throw new PawlError("overloaded", `other requests keep changing the set ${name}; try again`, { outcome: "unknown" });
@@ -98,8 +105,9 @@ function unlessOvertaken(error: unknown): undefined {
   if (!(error instanceof PawlError) || (error.code !== "superseded" && error.code !== "conflict")) throw error;
 }
 
-async function reconcile(context: ApplyContext, items: ApplyItem[], release: number, origin: ChangeOrigin): Promise<ScheduleSetResult> {
+async function reconcile(context: ApplyContext, items: ApplyItem[], release: number, request: SetRequest): Promise<ScheduleSetResult> {
   const { backend, caller, set } = context;
+  const { origin } = request;
   const { answer } = await read(backend, caller, { kind: "managed_set", set, limit: limits.applyPageMax }, "linearizable");
   const { version: plannedOn = 0, release: present = 0, outdated } = answer.row ?? {};
   const begin = { kind: "manage_begin", begin: { set, plannedOn, release } } as const;
@@ -116,7 +124,10 @@ async function reconcile(context: ApplyContext, items: ApplyItem[], release: num
   const steps = await plan(context, [...items, ...unwanted]);
   // Even with nothing to change, a higher version must be stored, and must stop an older request that is still under way.
   if (steps.length === 0 && release === present && outdated === undefined) return resultOf("unchanged", release, []);
-  const { index } = await backend.change(begin, origin);
+  const { index } = await backend.change(begin, { ...origin, ...request.once });
+  request.once = {};
+  // An earlier copy has begun, and another call has replaced its list since.
+  if (index < plannedOn) return resultOf("changed", release, []);
   // Removals go first, so that the set never has more jobs than one page lists.
   for (const isRemoval of [true, false]) {
     const part = steps.filter((step) => (step.wanted === undefined) === isRemoval);

@@ -20,6 +20,7 @@ import { sentStep, takenVerdict } from "../../protocol/take-steps.ts";
 import type { LightTypes } from "./light-types.ts";
 import { Trickle } from "./trickle.ts";
 import { TakenRun, type AttemptReport, type TakenStep } from "./attempt.ts";
+import { isGatewayRefusal } from "../../client/failure.ts";
 
 export type TakeSettings = {
   readonly name: string;
@@ -248,7 +249,7 @@ export class TakeSession {
       return answer.steps?.map(takenVerdict).flatMap((verdict, at) => (verdict === undefined ? [] : { at, ...verdict }));
     }
     // Handle only errors about the request's contents here. If the cluster rejects the worker itself, the main call will detect that.
-    return hasCode(answer, "invalid", "too_large", "unprocessable") ? this.isolateSteps(batch, answer) : undefined;
+    return refusesContents(answer) ? this.isolateSteps(batch, answer) : undefined;
   }
 
   /** Resends a refused batch in halves, as it may just be too large for a proxy. A step fails its run only if it is refused on its own. */
@@ -333,8 +334,8 @@ export class TakeSession {
 
   /** Prepares to retry a failed call, or throws if retrying can't help. */
   private async recover(error: PawlError, reports: Reports): Promise<void> {
-    if (hasCode(error, "invalid", "too_large", "unprocessable")) return this.isolate(error, reports);
-    if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full")) throw error;
+    if (refusesContents(error) && this.isolate(error, reports)) return;
+    if (!worthRetrying.has(error.code) && !hasCode(error, "io", "capacity", "disk_full") && !isGatewayRefusal(error)) throw error;
     this.sendsProgress = false;
     const round = ++this.failures - this.link.options.servers.length;
     if (round < 0) return;
@@ -347,17 +348,23 @@ export class TakeSession {
 
   /**
    * Halves the number of reports per request until the refused report is sent alone, and then drops the offending value from it. This keeps
-   * one bad value from blocking the other reports.
+   * one bad value from blocking the other reports. Returns false if nothing is left to drop.
    */
-  private isolate(error: PawlError, { attempts, hasProgress }: Reports): void {
+  private isolate(error: PawlError, { attempts, hasProgress }: Reports): boolean {
     // A progress value may be the cause. It isn't resent, so first retry the same reports without it.
-    if (hasProgress) return;
+    if (hasProgress) return true;
     this.reportsMax = Math.max(1, attempts.length >> 1);
-    if (attempts.length > 1) return;
+    if (attempts.length > 1) return true;
     const dropped = attempts[0]?.simplify(error.field);
-    if (dropped === undefined) throw error;
+    if (dropped === undefined) return false;
     this.warn(`the cluster refused an attempt's report, so its ${dropped} is left out: ${error.message}`);
+    return true;
   }
+}
+
+/** Of a proxy's refusals, only one of the size speaks of what the request holds. */
+function refusesContents(error: PawlError): boolean {
+  return hasCode(error, "too_large") || (hasCode(error, "invalid", "unprocessable") && !isGatewayRefusal(error));
 }
 
 function isBare({ output, checkpoint, result, error, warning, sleep, seen, current_step: step }: AttemptReport): boolean {

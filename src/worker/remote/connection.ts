@@ -183,8 +183,9 @@ export class MemberConnection {
   }
 
   private answered(server: string, status: number, body: string): void {
-    const { detail = `status ${status}` } = orElse(() => JSON.parse(body) as { readonly detail?: string }, {});
-    if ((status === 401 || status === 403) && !this.isTryingRemembered) {
+    const { type, detail = `status ${status}` } = orElse(() => JSON.parse(body) as Partial<Record<string, string>> | null, null) ?? {};
+    // Only Pawl speaks for a token. A proxy's refusal may pass.
+    if ((status === 401 || status === 403) && String(type).startsWith("urn:pawl:problem:") && !this.isTryingRemembered) {
       void this.close();
       return this.user.failed(new PawlError(status === 401 ? "unauthorized" : "forbidden", `${server}: ${detail}`));
     }

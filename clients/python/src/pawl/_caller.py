@@ -3,6 +3,7 @@
 Every attempt of a change has the same Idempotency-Key, so the change happens at most once.
 Once an attempt may have happened, the outcome stays unknown until one succeeds: a later refusal says nothing about it.
 The requests of one change carry one id. Each that follows one that may have happened has a higher number, and stops it.
+If a change with `retry_for` gives up, it may still have a request on its way. The next change first stops that one.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import copy
 import itertools
 import json
+import math
 import os
 import random
 import socket
@@ -42,6 +44,8 @@ RETRY_MAX_SECONDS = 2.0
 # How long a call without `retry_for` waits because of Retry-After.
 RETRY_AFTER_MAX_SECONDS = 15.0
 COPY_NUMBER_MAX = 9999
+# A call that has used up its time on one silent member gets this long to reach another.
+LAST_ATTEMPT_SECONDS = 3.0
 
 # The default of an argument for which None means "remove the setting".
 UNSET: Any = object()
@@ -60,6 +64,10 @@ class Call:
     wait: float = 0
     #: False for streams and imports, which never go to two members at once.
     may_copy: bool = True
+
+
+# A change that does nothing. As a later copy of a call, it still stops the earlier ones.
+_EMPTY_BATCH = Call("POST", "/api/v1/jobs/batch", {"if_exists": "keep"}, {"content-type": "application/x-ndjson"}, b"\n")
 
 
 def seconds_held(wait: str | None) -> float:
@@ -102,6 +110,8 @@ class Caller:
         self._watch = Watch(self.servers, lambda: _headers_of(Call("GET", ""), secret.value))
         self.turn = 0
         self._is_new_enough = False
+        # No new change leaves while this has any, so it holds only calls that were under way together.
+        self._abandoned: set[_Copies] = set()
         #: For this many seconds, a call keeps trying even after it has used up its attempts.
         self.retry_for: float | None = None
 
@@ -129,10 +139,12 @@ class Caller:
         copies = _Copies(call)
         started = time.monotonic()
         retry_until = started + (self.retry_for or 0)
+        is_bounded = self.retry_for is not None and call.timeout is None and not call.wait
+        ends_at = max(retry_until, started + self._timeout) + LAST_ATTEMPT_SECONDS if is_bounded else math.inf
         not_before = [0.0] * count
         for attempt in itertools.count():
             now = time.monotonic()
-            if attempt >= self.attempts and now >= retry_until:
+            if now >= ends_at or (attempt >= self.attempts and now >= retry_until and not self._was_cut_short(failures, started)):
                 break
             turn = min(((turn + step) % count for step in range(count)), key=lambda each: max(now, not_before[each]))
             if not_before[turn] > now:
@@ -143,7 +155,11 @@ class Caller:
                 time.sleep(wake - now)
             if attempt >= count:
                 time.sleep(backoff(attempt - count))
+            if attempt > 0 and is_bounded:
+                call = replace(call, timeout=min(self._timeout, max(TICK_SECONDS, ends_at - time.monotonic())))
             try:
+                if self._abandoned and call.method != "GET" and not copies.maybe_done:
+                    self._stop_abandoned(turn, call.timeout)
                 answer = self._hedged(turn, call, read, copies)
                 # With a key, a later copy repeats the first answer. Without one, it finds the work done.
                 return answer if copies.earlier is None or call.key is not None else cast(T, copies.earlier.value)
@@ -154,10 +170,29 @@ class Caller:
                     break
                 not_before[turn] = failure._not_before
                 turn = self.turn = (turn + 1) % count
+        is_proven = copies.stops_earlier and call.key is not None and proves_nothing_done(call.path, failures[-1])
+        if copies.maybe_done and not is_proven and self.retry_for is not None:
+            self._abandoned.add(copies)
         if copies.earlier is not None:
             return cast(T, copies.earlier.value)
-        is_proven = copies.stops_earlier and call.key is not None and proves_nothing_done(call.path, failures[-1])
         raise _verdict(failures, call.key, copies.maybe_done and not is_proven)
+
+    def _was_cut_short(self, failures: Sequence[PawlError], started: float) -> bool:
+        """Whether the only attempt used up the call's time. Behind a load balancer, another may reach a member that answers."""
+        return bool(self.retry_for) and len(failures) == 1 and time.monotonic() >= started + self._timeout
+
+    def _stop_abandoned(self, turn: int, timeout: float | None) -> None:
+        """A token that may not create jobs can't send the empty batch, and must still be able to go on."""
+        for copies in self._abandoned.copy():
+            try:
+                if copies in self._abandoned:
+                    self._hedged(turn, replace(_EMPTY_BATCH, timeout=timeout), lambda response: response.read(), copies)
+            except PawlError as failure:
+                if failure.code in TRANSIENT or failure._is_gateways:
+                    refusal = Rejected(failure.code, failure.message, failure.status)
+                    refusal._is_gateways, refusal._not_before = failure._is_gateways, failure._not_before
+                    raise refusal from failure
+            self._abandoned.discard(copies)
 
     def avoid_silent(self) -> int:
         """Moves on from a server that a call of this process has found silent, and returns the turn."""
@@ -274,7 +309,7 @@ def _verdict(failures: list[PawlError], key: str | None, maybe_done: bool) -> Pa
     if not maybe_done:
         return best
     unknown = OutcomeUnknown(best.code, best.message, best.status, best.field)._because(best.reason)
-    unknown.idempotency_key = key
+    unknown.idempotency_key, unknown._is_gateways = key, best._is_gateways
     unknown.__cause__ = best.__cause__
     return unknown
 

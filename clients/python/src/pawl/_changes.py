@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from . import _streams
-from ._caller import Call, json_body, key_or_new, segment
+from ._caller import Call, backoff, json_body, key_or_new, segment
 from ._client import Client
 from ._errors import PawlError, Rejected
 
 JOBS = "/api/v1/jobs"
+#: The reason of a refusal that passes once a cancelled attempt has ended.
+BEING_CANCELLED = "being_cancelled"
 
 
 class Changes:
@@ -21,10 +25,24 @@ class Changes:
         self._client = client
         self._caller = client._caller
 
-    def keep(self, job: Mapping[str, Any]) -> Any:
-        """Creates the job unless it exists. Its id makes retries safe, so this needs no idempotency key."""
-        query = {"if_exists": "keep", "declare_type": True, "hold": self._hold}
-        return self._caller.json(Call("POST", JOBS, query, body=json_body(job)))
+    def keep(self, job: Mapping[str, Any], has_key: bool = True) -> Any:
+        """Creates the job unless it exists. It waits for up to `retry_for` if the key's cancelled attempt hasn't ended.
+
+        Without an idempotency key, a late copy would create the job again if it had been cancelled in between. That is harmless only for a
+        job that nobody can name yet, and that may run twice anyway.
+        """
+        call = Call("POST", JOBS, {"if_exists": "keep", "declare_type": True, "hold": self._hold}, body=json_body(job))
+        if not has_key and job.get("delivery") != "at_most_once":
+            return self._caller.json(call)
+        until, failures = time.monotonic() + (self._caller.retry_for or 0), 0
+        while True:
+            try:
+                return self._caller.json(replace(call, key=key_or_new(None)))
+            except Rejected as refusal:
+                if refusal.reason != BEING_CANCELLED or time.monotonic() >= until:
+                    raise
+            time.sleep(backoff(failures))
+            failures += 1
 
     def keep_many(self, jobs: Sequence[Mapping[str, Any]], declare_type: bool = True) -> list[Any]:
         """Returns a line with a `status` or an `error` for each job."""
@@ -33,7 +51,7 @@ class Changes:
 
     def replace(
         self, body: bytes, at_latest: str | None, key: str | None = None, declare_type: bool = True, restart: bool = False,
-        mode: str = "replace", keep_signals: bool = False,
+        mode: str = "replace", keep_signals: bool | None = False,
     ) -> Any:
         """With the mode "keep_unfinished", only a finished job is replaced."""
         query = {"if_exists": mode, "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}

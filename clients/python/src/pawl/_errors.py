@@ -25,6 +25,8 @@ class PawlError(Exception):
     reason: str | None = None
     #: The `time.monotonic()` until which the server asked not to be called again.
     _not_before = 0.0
+    #: The response came from a proxy, so it may pass, and says nothing about a job or a token.
+    _is_gateways = False
 
     def __init__(self, code: str, message: str, status: int | None = None, field: str | None = None) -> None:
         # All four go to the base class, so that the error can be pickled.
@@ -72,6 +74,11 @@ def invalid(field: str, problem: str) -> Rejected:
     return Rejected("invalid", f"{field}: {problem}", None, field)
 
 
+def refuses_contents(error: PawlError) -> bool:
+    """Of a proxy's refusals, only one of the size speaks of what the request holds."""
+    return error.status == 413 or (error.status in (400, 422) and not error._is_gateways)
+
+
 def may_be_too_new(error: PawlError) -> bool:
     """Whether an old server could be behind this failure. Every release refuses the routes, fields and values that it lacks."""
     return error.code == "invalid" or (error.code == "not_found" and error.message.startswith("there is no /"))
@@ -94,6 +101,7 @@ def failure_of(status: int, body: bytes, is_change: bool, headers: Message | Non
     has_code = re.fullmatch("[a-z_]+", problem.get("code", "")) is not None
     is_pawls = has_code and (problem.get("type", "").startswith("urn:pawl:problem:") or _PROBLEM_FIELDS.issuperset(parsed))
     failure = (_own_failure if is_pawls else _gateway_failure)(status, problem, is_change)
+    failure._is_gateways = not is_pawls
     # Pawl rounds every shorter delay up to a second. The usual backoff finds a new leader sooner.
     if headers is not None and (delay := _retry_after(headers)) > (1 if is_pawls else 0):
         failure._not_before = time.monotonic() + delay

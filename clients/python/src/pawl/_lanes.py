@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import threading
 import time
@@ -9,7 +10,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from ._errors import OutcomeUnknown, PawlError
+from ._errors import OutcomeUnknown, PawlError, Rejected
 
 # While sets arrive faster than they can be sent, this is the least time between two requests.
 BUSY_GAP_SECONDS = 0.05
@@ -26,6 +27,9 @@ class _Change:
         self.is_busy = False
         self.sent_at = 0.0
         self.over = threading.Event()
+        self.added_at = 0.0
+        #: Set if it failed because the cluster was unreachable.
+        self.outage: PawlError | None = None
 
     @property
     def send(self) -> Callable[[], Any]:
@@ -33,7 +37,7 @@ class _Change:
         return self.calls[0][0]
 
     def add(self, send: Callable[[], Any], reply: Future[Any]) -> None:
-        self.is_busy = self.is_set and bool(self.calls)
+        self.is_busy, self.added_at = self.is_set and bool(self.calls), time.monotonic()
         self.calls.insert(0 if self.is_set else len(self.calls), (send, reply))
 
     def deliver(self) -> None:
@@ -52,7 +56,9 @@ class _Change:
 
 
 class Lanes:
-    def __init__(self) -> None:
+    def __init__(self, retry_for: Callable[[], float | None]) -> None:
+        """During an outage, a call that has waited for its whole `retry_for` fails with the one before it."""
+        self._retry_for = retry_for
         # Each process has its own state, because a fork copies locks and waiting changes but not their threads.
         self._processes: dict[int, tuple[threading.Lock, dict[str, _Change]]] = {}
 
@@ -74,9 +80,12 @@ class Lanes:
                     time.sleep(max(0, before.sent_at + BUSY_GAP_SECONDS - time.monotonic()))
             with lock:
                 change.is_open, change.sent_at = False, time.monotonic()
+            if before is not None and before.outage is not None and change.sent_at - change.added_at >= (self._retry_for() or math.inf):
+                raise Rejected(before.outage.code, before.outage.message)
             change.deliver()
         except Exception as error:
             failure = error
+            change.outage = error if isinstance(error, PawlError) and error.code in ("unavailable", "no_quorum") else None
         finally:
             with lock:
                 if newest.get(job_id) is change:

@@ -14,7 +14,7 @@ from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from ._attempt import storable_copy
 from ._caller import UNSET, json_body
-from ._changes import Changes
+from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._details import check_details, details_from
@@ -123,7 +123,7 @@ class Pawl:
         self._namespace = self._known_namespace = namespace
         self._around = around
         self._changes = Changes(client)
-        self._lanes = Lanes()
+        self._lanes = Lanes(lambda: client._caller.retry_for)
         self._warnings = SettingWarnings()
         self._capped_types: set[str] = set()
 
@@ -139,7 +139,7 @@ class Pawl:
         """
         options = _given(key=key, in_=in_, at=at, cron=cron, every=every, timezone=timezone, traceparent=traceparent, **settings)
         built = self._build(job, payload, options)
-        send = partial(self._changes.keep, built)
+        send = partial(self._changes.keep, built, key is not UNSET)
         if _is_unique(job, unique, key):
             send = partial(self._changes.replace, json_body(built), None, mode="keep_unfinished")
         return self._handle(job, send() if key is UNSET else self._lanes.run(built["job_id"], send, is_keep=True), key)
@@ -193,7 +193,6 @@ class Pawl:
         The summary gets their `labels` and `keep` too, and `then_labels` besides.
         """
         fields = self._fields(job, options, ONE_OFF_OPTIONS)
-        self._warnings.unused(job.type, "list", {"unique": job._is_unique})
         if isinstance(payloads, (str, bytes, Mapping)):
             raise invalid("payloads", "must be a list")
         if then is None and then_payload is not UNSET:
@@ -354,7 +353,10 @@ class Pawl:
         return worker
 
     def outbox(self, cursor: Any) -> JobOutbox:
-        """Queues jobs in the transaction of this DB-API cursor. Pass `namespace` to `connect`, so that this never asks the cluster."""
+        """Queues jobs in the transaction of a DB-API cursor or a SQLAlchemy session, or through a function that inserts each row.
+
+        Pass `namespace` to `connect`, so that this never asks the cluster.
+        """
         return JobOutbox(self, cursor)
 
     def close(self) -> None:
@@ -396,9 +398,7 @@ class Pawl:
         if "retry" in settings:
             settings["retry"] = self._retry_policy(job, settings["retry"])
         when = time_fields(options, self._now())
-        if "schedule" in when:
-            self._warnings.unused(job.type, "schedule", settings)
-        else:
+        if "schedule" not in when:
             self._warnings.note_ordering_key(settings, self._known_namespace)
         if "queue" in settings:
             self._warnings.note_queue(settings["queue"])
@@ -457,7 +457,6 @@ class Pawl:
             raise Rejected("too_large", f"payloads: {problem}", None, "payloads")
         summary = {**self._fields(then, options), **self._identity(then, key, "of", job.type)}
         summary["payload"] = then._write_payload({"key": key_text(key)} if payload is UNSET else payload, "then_payload")
-        self._warnings.unused(then.type, "summary", {**summary, "unique": then._is_unique})
         if items:
             summary.pop("misfire", None)
             summary["depends_on"] = [{"job_id": item["job_id"], "on": "completion"} for item in items]
@@ -470,6 +469,9 @@ class Pawl:
         replies = [self._keep_labelled(item, label) for item in items[:1]]
         try:
             lines = self._changes.keep_many(items[1:])
+            for at, line in enumerate(lines):
+                if line.get("error", {}).get("reason") == BEING_CANCELLED:
+                    lines[at] = self._changes.keep(items[at + 1])
             replies += (line for line in lines if "error" not in line)
             for at, line in enumerate(lines, 1):
                 if "error" in line:
@@ -484,7 +486,7 @@ class Pawl:
 
     def _keep_labelled(self, job: dict[str, Any], label: str | None) -> Any:
         if label is None:
-            return self._changes.keep(job)
+            return self._changes.keep(job, False)
         reply = self._changes.keep(merge(job, {"labels": {GROUP_LABEL: label}}))
         if reply["status"] == "kept":
             _check_same_list(self.client.jobs.get(job["job_id"]), label)
@@ -552,9 +554,10 @@ class JobOutbox:
         flags = {"restart": restart or UNSET, "keep_signals": keep_signals or UNSET}
         return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, **flags, idempotency_key=once)
 
-    def cancel(self, job: AnyJob, key: Key, *, running: bool = False) -> None:
+    def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False) -> None:
         """Like `Pawl.cancel`."""
-        self._write({"job_id": self._pawl.id_of(job, key)}, cancel=True, running=bool(running) or UNSET, idempotency_key=new_id())
+        flags = {"running": bool(running) or UNSET, "final": bool(final) or UNSET}
+        self._write({"job_id": self._pawl.id_of(job, key)}, cancel=True, **flags, idempotency_key=new_id())
 
     def signal(self, job: AnyJob | str | JobHandle[Any], /, *rest: Any, **options: Any) -> str:
         """Like `Pawl.signal`."""

@@ -58,6 +58,8 @@ def _pick(options: Mapping[str, Any], names: Sequence[str]) -> dict[str, Any]:
 
 def setting_fields(options: Mapping[str, Any], allowed: Sequence[str] = SETTINGS) -> dict[str, Any]:
     check_names(options, allowed)
+    if functions := [name for name in SETTINGS if callable(options.get(name))]:
+        raise invalid(functions[0], "must be a plain value, not a function; if it depends on the payload, pass it with each call")
     fields = _pick(options, SETTINGS)
     for name, example in ("retry", '{"attempts": 10}'), ("labels", '{"team": "shop"}'), ("keep", '{"completed": "1h"}'):
         if not isinstance(fields.get(name, {}), Mapping):

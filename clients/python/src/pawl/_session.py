@@ -13,7 +13,7 @@ from typing import Any, Literal, Union
 
 from ._attempt import Report
 from ._caller import TRANSIENT, Call, Caller, backoff, read_json, to_json
-from ._errors import PawlError
+from ._errors import PawlError, refuses_contents
 from ._ledger import REPORTS_MAX, Ledger
 from ._runner import log
 
@@ -21,7 +21,6 @@ TICK_SECONDS = 0.2
 WAIT_MAX_SECONDS = 20.0
 RETRY_MAX_SECONDS = 1.0
 PAUSE_SECONDS = 0.5
-BAD_REQUEST = (400, 413, 422)
 # How long interrupted handlers get to end, and Pawl to confirm that the worker has left.
 FAREWELL_SECONDS = 5.0
 
@@ -135,12 +134,14 @@ class Session:
             try:
                 answer = self._call(self._caller, lambda: self._request_with(reports), self._wait + self._margin)
             except PawlError as error:
-                if error.status in BAD_REQUEST and [each.field for each in reports] == ["steps"]:
+                if refuses_contents(error) and [each.field for each in reports] == ["steps"]:
                     self._ledger.confirm(1, [{"stored": False, "error": error.message}])
                     continue
                 # One value that Pawl refuses must not hold up the others, so halve the request until it is alone.
-                if error.status not in BAD_REQUEST or (len(reports) == 1 and not self._ledger.simplify_oldest()):
-                    raise
+                if not refuses_contents(error) or (len(reports) == 1 and not self._ledger.simplify_oldest()):
+                    if not error._is_gateways or self._over.wait(RETRY_MAX_SECONDS):
+                        raise
+                    continue
                 if len(reports) == 1:
                     log.warning("Pawl refused a value of the attempt with token %s, so it is left out: %s", reports[0].token, error)
                 most = max(1, len(reports) // 2)
@@ -176,7 +177,8 @@ class Session:
             try:
                 answer = caller.once(turn, Call("POST", self._path, body=request(), timeout=timeout, wait=wait), read_json)
             except PawlError as error:
-                if error.code not in TRANSIENT and (error.status or 0) < 500 and error.status not in (408, 429):
+                may_pass = error._is_gateways and (error.status != 413 or caller is self._poller)
+                if error.code not in TRANSIENT and (error.status or 0) < 500 and not may_pass:
                     raise
                 if hang_ups != self._hang_ups:
                     continue

@@ -6,6 +6,7 @@ passes only if every member that was seen there answers. A member counts as sile
 
 from __future__ import annotations
 
+import itertools
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
@@ -19,7 +20,7 @@ OVERDUE_SECONDS = 1.0
 CHECK_SECONDS = 1.0
 # How many connections a check tries: at first, and once the address is known to lead to several members.
 CHECKS_MIN = 3
-CHECKS_MAX = 8
+CHECKS_MAX = 10
 AVOID_SECONDS = 30.0
 ADDRESSES_MAX = 256
 MEMBERS_MAX = 16
@@ -37,6 +38,8 @@ class Watch:
         self._servers = servers
         self._headers = headers
         self._full_at = 0.0
+        # No fixed number is safe: behind a round-robin proxy, it could put every copy in step with the silent member.
+        self._balanced_counts = itertools.cycle((CHECKS_MAX, CHECKS_MAX - 1))
 
     def heard(self, home: Connections, member: str | None) -> None:
         _silences.pop(home.server.url, None)
@@ -91,13 +94,13 @@ class Watch:
     def _find_alternative(self, turn: int, began: float) -> Alternative | None:
         """Returns None if the member answers, or if no other does."""
         address = self._servers[turn].address
-        own = self._ask_all([turn] * (CHECKS_MAX if len(address.members) > 1 else CHECKS_MIN))
+        own = self._ask_all([turn] * (next(self._balanced_counts) if len(address.members) > 1 else CHECKS_MIN))
         asked, has_asked_others, clock = list(own), False, Stopwatch()
         while (age := clock.read()) < 2 * CHECK_SECONDS:
             heard = [at >= began for at in address.members.copy().values()]
             is_balanced, is_done = len(heard) > 1, all(each.done() for each in own)
-            if is_balanced and is_done and len(own) < CHECKS_MAX:
-                own = self._ask_all([turn] * CHECKS_MAX)
+            if is_balanced and is_done and len(own) == CHECKS_MIN:
+                own = self._ask_all([turn] * next(self._balanced_counts))
                 asked += own
                 continue
             answers = [each.result() for each in asked if each.done() and each.exception() is None]

@@ -8,7 +8,7 @@ A row that has a later one leaves its job on hold, so the job starts only after 
 from __future__ import annotations
 
 import argparse
-import contextlib
+import importlib
 import inspect
 import itertools
 import json
@@ -24,21 +24,25 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
 from ._caller import TRANSIENT, backoff, json_body
-from ._changes import Changes
+from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._databases import connector
 from ._errors import PawlError, Rejected
 from ._job import with_time
+from ._outbox_connection import LOCK_SECONDS, QUERY_SECONDS, SenderConnection
+from ._outbox_rows import JOBS_MAX, DeferredRows
 from .types import NewJob
 
 __all__ = ["Round", "Sender", "add", "cancel"]
 
 ROUND_ROWS_MAX = 500
+# After so many rows that a proxy refuses on their own, it probably refuses everything.
+BLOCKED_ROWS_MAX = 3
 # These refusals say nothing against the row itself, so it stays first in line.
 _TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "config", "internal", "io"}
 _INSTRUCTIONS = {
     "if_exists": str, "at_latest": str, "declare_type": bool, "idempotency_key": str, "cancel": bool, "running": bool, "restart": bool,
-    "keep_signals": bool, "signal": bool,
+    "keep_signals": bool, "signal": bool, "final": bool,
 }
 # A repeat of these could run a job again, so their rows have an idempotency key.
 _REPLACING = ("replace", "keep_unfinished")
@@ -48,17 +52,39 @@ _log = logging.getLogger("pawl.outbox")
 
 
 def add(cursor: Any, job: NewJob) -> str:
-    """Inserts a job that `pawl.job` built, in the transaction of this DB-API cursor. Returns its id, a random one if it has none."""
+    """Inserts a job that `pawl.job` built. Returns its id, a random one if it has none.
+
+    `cursor` has your transaction open: a DB-API cursor, or a SQLAlchemy session or connection. It can also be a function that inserts a
+    row, which it gets as a dict with `job_id` and `job`.
+    """
     job_id = job.get("job_id") or uuid.uuid4().hex
     # As ASCII, which a column of any character set can store.
     text = json.dumps(json.loads(json_body(job)), separators=(",", ":"))
-    _execute(cursor, "INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", job_id, text)
+    _insert(cursor, job_id, text)
     return job_id
 
 
 def cancel(cursor: Any, job_id: str) -> None:
     """Cancels a job, and the jobs that run after it, if the transaction of this cursor commits."""
-    _execute(cursor, "INSERT INTO pawl_outbox (job_id) VALUES (?)", job_id)
+    _insert(cursor, job_id, None)
+
+
+def _insert(target: Any, job_id: str, job: str | None) -> None:
+    row = {"job_id": job_id, "job": job}
+    if any(kind.__module__.startswith("sqlalchemy.") for kind in type(target).__mro__):
+        if not hasattr(target, "rollback"):
+            raise TypeError("that would insert the row outside your transaction; pass its session or connection")
+        statement = importlib.import_module("sqlalchemy").text("INSERT INTO pawl_outbox (job_id, job) VALUES (:job_id, :job)")
+        result = target.execute(statement, row)
+    elif hasattr(target, "execute"):
+        result = _execute(target, "INSERT INTO pawl_outbox (job_id, job) VALUES (?, ?)", job_id, job)
+    elif hasattr(result := target(row), "compile"):
+        raise TypeError("your function returned a statement, which inserts nothing; pass it to your session's execute()")
+    # Nobody would await it, so the transaction would commit without the row.
+    if inspect.isawaitable(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError("the outbox can't await; with an async driver, collect the rows with outbox(rows.append), and insert them yourself")
 
 
 class Round(NamedTuple):
@@ -95,7 +121,9 @@ class Sender:
         self._client = client or Client()
         self._changes = Changes(self._client)
         self._holding = Changes(self._client, hold=True)
-        self._connection: Any = None
+        self._connection: SenderConnection | None = None
+        self._deferred = DeferredRows(_log)
+        self._blocked = 0
         self._stopped = threading.Event()
 
     def run(self, poll_seconds: float = 0.2) -> None:
@@ -103,11 +131,11 @@ class Sender:
         failures = 0
         while not self._stopped.is_set():
             try:
-                is_idle = self.send() == Round(0, 0)
+                is_idle = self._send() == Round(0, 0)
                 failures = 0
                 self._stopped.wait(poll_seconds if is_idle else 0)
             except Exception as error:
-                if failures % 30 == 0:
+                if failures % 30 == 0 and not self._stopped.is_set():
                     _log.warning("can't send the outbox, and will keep trying: %s", error)
                 self._stopped.wait(backoff(failures))
                 failures += 1
@@ -119,11 +147,18 @@ class Sender:
     def close(self) -> None:
         connection, self._connection = self._connection, None
         if connection is not None:
-            with contextlib.suppress(Exception):
-                connection.close()
+            connection.close()
 
     def send(self) -> Round:
         """Sends up to 500 rows. If it raises, the rows that Pawl hasn't confirmed stay for the next call."""
+        sent = self._send()
+        if sent == Round(0, 0) and (reason := self._deferred.reason) is not None:
+            self._deferred = DeferredRows(_log)
+            raise reason
+        return sent
+
+    def _send(self) -> Round:
+        self._deferred.release_if_due()
         try:
             return self._round()
         except PawlError as error:
@@ -134,28 +169,37 @@ class Sender:
             raise
 
     def _round(self, job_ids: Sequence[str] = ()) -> Round:
+        """Goes on to the next rows if all of these have to wait."""
+        while True:
+            deferred = len(self._deferred.job_ids)
+            verdicts = self._send_rows(job_ids)
+            if len(self._deferred.job_ids) >= JOBS_MAX:
+                raise cast(PawlError, self._deferred.reason)
+            if verdicts or len(self._deferred.job_ids) == deferred:
+                refused = sum(verdict is not None for verdict in verdicts.values())
+                return Round(len(verdicts) - refused, refused)
+
+    def _send_rows(self, job_ids: Sequence[str]) -> _Verdicts:
+        verdicts: _Verdicts = {}
         try:
-            if self._connection is None:
-                self._connection = self._connect()
-                _turn_off_autocommit(self._connection)
-            cursor = self._connection.cursor()
-            release = _wait_for_turn(cursor)
-            rows = _next_rows(cursor, job_ids)
-            verdicts: _Verdicts = {}
+            if (database := self._connection) is None:
+                database = self._connection = SenderConnection(self._connect, self._stopped)
+                database.open()
+                database.run(_turn_off_autocommit)
+            release = database.run(lambda connection: _wait_for_turn(connection.cursor()))
+            database.holds_lock = True
+            rows = database.run(lambda connection: _next_rows(connection.cursor(), job_ids, sorted(self._deferred.job_ids)))
             try:
-                self._deliver(rows, verdicts)
+                self._deliver(database, rows, verdicts)
             finally:
-                _settle(cursor, rows, verdicts)
-                self._connection.commit()
-            if release is not None:
-                cursor.execute(release)
+                database.holds_lock = False
+                database.run(lambda connection: _settle(connection, rows, verdicts, release))
         except BaseException:
             self.close()
             raise
-        refused = sum(verdict is not None for verdict in verdicts.values())
-        return Round(len(verdicts) - refused, refused)
+        return verdicts
 
-    def _deliver(self, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+    def _deliver(self, database: SenderConnection, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
         changes = []
         for row in rows:
             try:
@@ -163,16 +207,38 @@ class Sender:
             except Rejected as refusal:
                 verdicts[row.id] = self._not_applied(row, refusal)
         can_hold = any(row.is_followed for row in rows) and self._changes.jobs_on_hold(1) is not None
+        self._blocked = 0
 
         def kind_of(change: _Change) -> tuple[str, bool, bool]:
             return change.action, bool(change.instructions.get("declare_type")), can_hold and change.row.is_followed
 
-        for (action, declares, hold), group in itertools.groupby(changes, kind_of):
-            if action in ("create", "keep"):
-                self._submit(list(group), declares, hold, verdicts)
-                continue
-            for change in group:
-                verdicts[change.row.id] = self._send_alone(change, declares, hold)
+        for (action, declares, hold), same in itertools.groupby(changes, kind_of):
+            for group in [list(same)] if action in ("create", "keep") else [[change] for change in same]:
+                self._send_group(database, group, declares, hold, verdicts)
+
+    def _send_group(self, database: SenderConnection, group: Sequence[_Change], declares: bool, hold: bool, verdicts: _Verdicts) -> None:
+        """A proxy refuses a whole batch for one row that it dislikes, so each row of such a batch then gets a request of its own."""
+        group = [change for change in group if not self._deferred.holds_back(change.job)]
+        if not group:
+            return
+        database.check_lock()
+        first = group[0]
+        try:
+            if first.action in ("create", "keep"):
+                self._submit(group, declares, hold, verdicts)
+            else:
+                verdicts[first.row.id] = self._send_alone(first, declares, hold)
+        except Rejected as refusal:
+            if not refusal._is_gateways or refusal.code in TRANSIENT or self._blocked >= BLOCKED_ROWS_MAX:
+                raise
+            if len(group) > 1:
+                for change in group:
+                    self._send_group(database, [change], declares, hold, verdicts)
+            elif refusal.code == "too_large":
+                verdicts[first.row.id] = self._not_applied(first.row, refusal)
+            else:
+                self._blocked += 1
+                self._deferred.add(first.row.id, first.job, refusal)
 
     def _not_applied(self, row: _Row, verdict: PawlError | None) -> PawlError | None:
         """A job's last row ends its hold. If that row changes nothing, the job goes on as the earlier rows left it."""
@@ -185,17 +251,18 @@ class Sender:
         try:
             if change.action in _REPLACING:
                 latest, restart = change.instructions.get("at_latest"), change.instructions.get("restart", False)
-                changes.replace(json_body(change.job), latest, key, declares, restart, change.action, change.instructions.get("keep_signals", False))
+                keeps_signals = change.instructions.get("keep_signals")
+                changes.replace(json_body(change.job), latest, key, declares, restart, change.action, keeps_signals)
             elif change.action == "signal":
                 fields = {name: value for name, value in change.job.items() if name != "job_id"}
                 changes.signal(change.job["job_id"], fields, key, hold)
             elif change.action == "cancel":
-                changes.cancel(change.job["job_id"], key, change.instructions.get("running", False))
+                changes.cancel(change.job["job_id"], key, change.instructions.get("running", False), change.instructions.get("final", False))
             else:
                 self._client.jobs.cancel(change.job["job_id"], dependants="cancel", hold=hold or None)
         except Rejected as refusal:
             # Unlike other shortages, a run's own limit on signals doesn't pass.
-            if refusal.code in _TEMPORARY and refusal.field != "signal":
+            if refusal._is_gateways or (refusal.code in _TEMPORARY and refusal.field != "signal"):
                 raise
             return None if refusal.code == "not_found" and change.action.startswith("cancel") else self._not_applied(change.row, refusal)
         return None
@@ -207,28 +274,25 @@ class Sender:
         # After a crash, all of these jobs may exist already. One look saves a release for each.
         may_be_held = not is_keep and any("error" in line for line in lines) and self._changes.jobs_on_hold(1)
         obstacle: PawlError | None = None
-        for (row, *_), line in zip(group, lines):
+        for (row, _, job, _), line in zip(group, lines):
             error = cast("dict[str, Any]", line).get("error")
             if error is None:
                 verdicts[row.id] = None
             elif error["code"] == "exists" and not is_keep:
                 verdicts[row.id] = self._not_applied(row, None) if may_be_held else None
+            elif error.get("reason") == BEING_CANCELLED:
+                self._deferred.add(row.id, job, Rejected(error["code"], error["message"])._because(BEING_CANCELLED))
             elif error["code"] in _TEMPORARY:
                 obstacle = obstacle or Rejected(error["code"], error["message"])
             # Behind an obstacle, a job may have been refused only because it runs after the one that is waiting.
-            elif obstacle is None:
+            elif obstacle is None and not self._deferred.holds_back(job):
                 verdicts[row.id] = self._not_applied(row, Rejected(error["code"], error["message"]))
         if obstacle is not None:
             raise obstacle
 
 
-def _execute(cursor: Any, statement: str, *values: object) -> None:
-    result = cursor.execute(statement if isinstance(cursor, sqlite3.Cursor) else statement.replace("?", "%s"), values)
-    # Nobody would await it, so the transaction would commit without the row.
-    if inspect.isawaitable(result):
-        if inspect.iscoroutine(result):
-            result.close()
-        raise TypeError("the outbox needs a blocking cursor; with an async driver, write the INSERT yourself")
+def _execute(cursor: Any, statement: str, *values: object) -> Any:
+    return cursor.execute(statement if isinstance(cursor, (sqlite3.Cursor, sqlite3.Connection)) else statement.replace("?", "%s"), values)
 
 
 def _fetch(cursor: Any, query: str, *values: object) -> list[tuple[Any, ...]]:
@@ -257,13 +321,15 @@ def _wait_for_turn(cursor: Any) -> str | None:
         return None
     cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     if _fetch(cursor, "SELECT version()")[0][0].startswith("PostgreSQL"):
-        cursor.execute("SELECT pg_advisory_xact_lock('pawl_outbox'::regclass::oid::bigint)")
+        expiry = f"set_config('idle_in_transaction_session_timeout', '{LOCK_SECONDS}s', true)"
+        cursor.execute(f"SELECT {expiry}, pg_advisory_xact_lock('pawl_outbox'::regclass::oid::bigint)")
         return None
     # Row locks won't do: MySQL would make the sender wait for every transaction that has inserted a row.
     name = f"'pawl_outbox.{_database_hash(cursor)}'"
-    if _fetch(cursor, f"SELECT GET_LOCK({name}, 60)")[0][0] != 1:
-        raise TimeoutError("another sender has held the outbox for a minute")
-    return f"DO RELEASE_LOCK({name})"
+    cursor.execute(f"SET @pawl_wait_timeout = @@wait_timeout, SESSION wait_timeout = {LOCK_SECONDS}")
+    if _fetch(cursor, f"SELECT GET_LOCK({name}, {QUERY_SECONDS})")[0][0] != 1:
+        raise TimeoutError("another sender holds the outbox")
+    return f"SET @pawl_released = RELEASE_LOCK({name}), SESSION wait_timeout = @pawl_wait_timeout"
 
 
 def _database_hash(cursor: Any) -> Any:
@@ -276,13 +342,15 @@ def _database_hash(cursor: Any) -> Any:
     return _fetch(cursor, "SELECT LEFT(SHA2(DATABASE(), 256), 32)")[0][0]
 
 
-def _next_rows(cursor: Any, job_ids: Sequence[str]) -> list[_Row]:
+def _next_rows(cursor: Any, job_ids: Sequence[str], deferred: Sequence[str]) -> list[_Row]:
     """Returns the oldest rows, up to the first job that appears twice. With `job_ids`, it looks only at those jobs."""
 
     def pending(ids: Sequence[str]) -> str:
         return "FROM pawl_outbox WHERE error IS NULL" + (f" AND job_id IN ({', '.join('?' * len(ids))})" if ids else "")
 
-    page = [_Row(*row) for row in _fetch(cursor, f"SELECT id, job_id, job {pending(job_ids)} ORDER BY id LIMIT {ROUND_ROWS_MAX}", *job_ids)]
+    others = f" AND job_id NOT IN ({', '.join('?' * len(deferred))})" if deferred else ""
+    query = f"SELECT id, job_id, job {pending(job_ids)}{others} ORDER BY id LIMIT {ROUND_ROWS_MAX}"
+    page = [_Row(*row) for row in _fetch(cursor, query, *job_ids, *deferred)]
     rows: dict[str, _Row] = {}
     for row in page:
         if row.job_id in rows:
@@ -334,7 +402,8 @@ def _action_of(instructions: Any) -> str:
     return "signal" if instructions.get("signal") else "cancel" if instructions.get("cancel") else mode or "create"
 
 
-def _settle(cursor: Any, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+def _settle(connection: Any, rows: Sequence[_Row], verdicts: _Verdicts, release: str | None) -> None:
+    cursor = connection.cursor()
     sent = [row_id for row_id, verdict in verdicts.items() if verdict is None]
     if sent:
         _execute(cursor, f"DELETE FROM pawl_outbox WHERE id IN ({', '.join('?' * len(sent))})", *sent)
@@ -344,6 +413,9 @@ def _settle(cursor: Any, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
             reason = str(refusal)[:1000].encode("unicode_escape").decode()
             _log.error("Pawl refused row %s, job %r: %s", row.id, row.job_id, reason)
             _execute(cursor, "UPDATE pawl_outbox SET error = ? WHERE id = ?", reason, row.id)
+    connection.commit()
+    if release is not None:
+        cursor.execute(release)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
