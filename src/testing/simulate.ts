@@ -1,5 +1,6 @@
 // Runs a simulation: sets up the cluster, advances time, and collects the results.
 
+import { superseding } from "../api/access/later-copies.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant, parseDuration } from "../base/time.ts";
 import { alertRoutes } from "../api/routes/alerts.ts";
@@ -150,7 +151,10 @@ export class Simulation {
     this.cluster = new SimulatedCluster({ clock: this.clock, machines, jobsMax, vault, types: [...executors.keys()], executorsOf });
     const backend = simulatedBackend({ cluster: this.cluster, executors, workerTypes: this.workerTypes, vault, isOver: () => this.isOver });
     const reading = { ...this.clock.reading(), random: seeded(seed ^ CLIENT_SEED_SALT) };
-    const direct = routeTransport(routesOf(backend, reading), harness.checksBodies);
+    const direct = routeTransport(
+      routesOf(backend, reading).map((row) => superseding(row, backend)),
+      harness.checksBodies,
+    );
     const transport: Transport = {
       ...direct,
       send: async (request) => {

@@ -25,4 +25,13 @@ export const callCopies: readonly Mutant[] = [
   mutant("H56e", "a change returns with the first answer", clients, {
     file: "src/client/hedging.ts", find: "if (!isChange) return outcomes", put: "if (true) return outcomes",
   }),
+  mutant("H56f", "an enqueue with a key has no idempotency key", "test/library/linearizable.test.ts", {
+    file: "src/library/batches.ts", find: "batch.repeatable &&= repeatable", put: "batch.repeatable ||= repeatable",
+  }),
+  mutant("H56f", "a copy of setSchedules brings its list back", "test/library/linearizable.test.ts", {
+    file: "src/api/apply/schedule-sets.ts", find: "origin.key ?? origin.call?.id", put: "origin.key",
+  }),
+  mutant("H56g", "a call that has given up isn't stopped", "test/library/linearizable.test.ts", {
+    file: "src/client/caller.ts", find: "this.abandon(sending)", put: "void sending",
+  }),
 ];

@@ -61,7 +61,7 @@ export const timelines: readonly string[] = [
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),
   ...lettered("H55", "b"),
-  ...lettered("H56", "e"),
+  ...lettered("H56", "g"),
   ...lettered("H57", "f"),
   ...lettered("H58", "c"),
   ...lettered("H59", "h"),
