@@ -23,7 +23,8 @@ export function isStepTooLarge(error: string): boolean {
 
 /** Whether such a step would have fitted if its job had `large_values`. */
 export function needsLargeValues(error: string): boolean {
-  if (!isStepTooLarge(error) || error.includes(HAS_LARGE_VALUES) || error.includes(`beyond ${valueLimits.largeValuesMaxBytes}`)) return false;
+  if (!isStepTooLarge(error) || error.includes(HAS_LARGE_VALUES) || error.includes(`beyond ${valueLimits.largeValuesMaxBytes}`))
+    return false;
   return Number(/" returned (\d+) bytes, but/.exec(error)?.[1] ?? 0) <= valueLimits.largeValueMaxBytes;
 }
 

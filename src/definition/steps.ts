@@ -125,7 +125,12 @@ export function stepSizeProblem(
   return `step "${name}" takes the run's values beyond ${totalMaxBytes} bytes${whichLimit[sizes]}; ${instead}`;
 }
 
-export const whichLimit = { before: "", usual: ", the limit without large_values", large: ", the limit with large_values", one: "" } as const;
+export const whichLimit = {
+  before: "",
+  usual: ", the limit without large_values",
+  large: ", the limit with large_values",
+  one: "",
+} as const;
 
 export function signalSizeProblem(json: string, hasLargeValues = true): string | undefined {
   const bytes = utf8Length(json);

@@ -8,6 +8,7 @@ import type { CallPromise } from "./call-promise.ts";
 import { stepErrorOf } from "./step-errors.ts";
 import type { NumberedStep } from "./step-runtime.ts";
 import type { WorkOutcome } from "./workflow-types.ts";
+import { parseMarked } from "../base/lost-values.ts";
 
 /** `after` is the position after the newest outcome that the handler had when it made the call. */
 type Call = Pick<StoppedCall, "kind" | "name"> & { readonly after: number };
@@ -117,7 +118,7 @@ function isWork({ kind }: Pick<Call, "kind">): boolean {
 }
 
 function parsed(json = ""): unknown {
-  return json === "" ? undefined : JSON.parse(json);
+  return json === "" ? undefined : parseMarked(json, "a step");
 }
 
 function outcomeOf({ kind, name, value: json }: StoredStep): WorkOutcome {

@@ -2,6 +2,7 @@
 // same context everywhere, and what it returns or throws means the same.
 
 import { assert } from "../base/errors.ts";
+import { parseMarked } from "../base/lost-values.ts";
 import type { UpstreamRun } from "../jobs/about.ts";
 import { ADVISOR, Advisor, type HostAdvice } from "./advice.ts";
 import { IS_LAST_ATTEMPT, withSignalOf, type AttemptContext, type SignalSource } from "./context.ts";
@@ -12,7 +13,7 @@ import { AttemptSteps } from "./steps.ts";
 import { HandlerStop } from "./stops.ts";
 import { thrownText } from "./thrown.ts";
 import { followedRun } from "./upstream.ts";
-import { Losses, checkpointText, progressJson, succeededWith } from "./values.ts";
+import { checkpointText, progressJson, refusingLosses, succeededWith } from "./values.ts";
 
 /** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
 export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
@@ -62,9 +63,8 @@ export async function runHandler(
     if (own.wasHeard) return { ok: false, error: thrownText(stop.signal.reason) };
     const warning = steps.warning(host.stepHost?.().atStart?.stored);
     if (host.keepsResult !== true || value === undefined) return warning === undefined ? { ok: true } : { ok: true, warning };
-    const losses = new Losses("result", host.output, advise);
-    const outcome = succeededWith(value, host, losses.replacer);
-    const warnings = [outcome.warning ?? losses.warning, warning].filter((each) => each !== undefined);
+    const outcome = succeededWith(value, host, refusingLosses(advise));
+    const warnings = [outcome.warning, warning].filter((each) => each !== undefined);
     return warnings.length === 0 ? outcome : { ...outcome, warning: warnings.join("; ") };
   } catch (error) {
     return steps.failure(error);
@@ -81,7 +81,6 @@ function contextOf(
 ): Omit<AttemptContext, "signal"> & { [SUPERVISE]: unknown; [WORKFLOW]: unknown; [IS_LAST_ATTEMPT]: unknown; [ADVISOR]: Advisor } {
   const { payload, executionId, jobId, token, attempt, scheduledAtMs, traceparent, upstream, checkpoint, output } = host;
   const line = (level: string) => (message: string) => output.write("log", `${level} ${message}\n`);
-  let losses: Losses | undefined;
   // oxfmt-ignore
   return {
     payload, executionId, jobId, token, attempt, scheduledAtMs, step, sleep,
@@ -90,7 +89,7 @@ function contextOf(
     inputs: { ...host.inputs },
     logger: { info: line("info"), warn: line("warn"), error: line("error") },
     heartbeat: () => host.heartbeat?.(),
-    save: (value) => host.save?.(checkpointText(value, (losses ??= new Losses("checkpoint", output, advisor.advise)).replacer)),
+    save: (value) => host.save?.(checkpointText(value)),
     progress(value) {
       const text = (facts.progress = progressJson(value));
       host.heartbeat?.();
@@ -100,7 +99,7 @@ function contextOf(
     [WORKFLOW]: workflow,
     [ADVISOR]: advisor,
     [IS_LAST_ATTEMPT]: isLastAttempt,
-    ...(checkpoint !== undefined && { checkpoint: JSON.parse(checkpoint) as unknown }),
+    ...(checkpoint !== undefined && { checkpoint: parseMarked(checkpoint, "the checkpoint") }),
     ...(traceparent !== undefined && { traceparent }),
     ...(upstream !== undefined && { upstream: upstream.map(followedRun) }),
   };

@@ -5,16 +5,23 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { nextTick as currentNextTick } from "node:process";
 import { durationMsOf } from "../base/duration-option.ts";
+import { markingLosses, parseMarked } from "../base/lost-values.ts";
 import { orElse } from "../base/values.ts";
-import { withSizeRemedy } from "../definition/large-values.ts";
-import { stepLabel, stepNameProblem, stepSizeProblem, type FinishedStep, type LastAttempt, type Snooze, type StoredStep } from "../definition/steps.ts";
+import {
+  stepLabel,
+  stepNameProblem,
+  stepSizeProblem,
+  type FinishedStep,
+  type LastAttempt,
+  type Snooze,
+  type StoredStep,
+} from "../definition/steps.ts";
 import { limits } from "../limits.ts";
 import { CurrentStep } from "./current-step.ts";
 import { GiveUp } from "./errors.ts";
 import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
 import { stepErrorOf } from "./step-errors.ts";
 import { thrownText } from "./thrown.ts";
-import { Losses } from "./values.ts";
 
 export type Unfinished = Extract<RunOutcome, { ok: false }>;
 export type HandlerEnd = { readonly value: unknown } | { readonly error: unknown };
@@ -28,7 +35,6 @@ export type StepOptions = {
   readonly attempt: number;
   readonly deliverOnce: boolean;
   readonly lastAttempt?: LastAttempt | undefined;
-  readonly hasLargeValues?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly output: OutputSink;
   readonly advise?: ((message: string) => void) | undefined;
@@ -144,7 +150,9 @@ export abstract class StepRuntime {
   /** Returns a stored value, or throws a stored failure. */
   protected valueOf({ name, kind, value }: StoredStep): unknown {
     const parsed: unknown =
-      value === "" ? undefined : this.orGiveUp(`${stepLabel(kind, name)}: its stored value isn't JSON`, () => JSON.parse(value));
+      value === ""
+        ? undefined
+        : this.orGiveUp(`${stepLabel(kind, name)}: its stored value isn't JSON`, () => parseMarked(value, stepLabel(kind, name)));
     if (kind !== "failure") return parsed;
     const error = stepErrorOf(name, parsed);
     this.faults.set(error, { name });
@@ -176,11 +184,12 @@ export abstract class StepRuntime {
   }
 
   protected finishedStep(name: string, result: unknown, durationMs: number): FinishedStep {
-    const losses = new Losses(`value of step "${name}"`, this.options.output, this.options.advise);
-    const value = this.orGiveUp(`step "${name}" returned a value that JSON can't hold`, () => jsonOf(result, losses));
+    const value = this.orGiveUp(
+      `step "${name}" returned a value that JSON can't hold`,
+      () => JSON.stringify(result, markingLosses()) ?? "",
+    );
     this.needRoom(name, Buffer.byteLength(value), 0);
-    // A later attempt may complete the run, so the cluster keeps the warning.
-    return { name, kind: "step", value, durationMs, ...(losses.warning !== undefined && { warning: losses.warning }) };
+    return { name, kind: "step", value, durationMs };
   }
 
   protected refused({ message }: { readonly message: string }): never {
@@ -214,8 +223,8 @@ export abstract class StepRuntime {
   }
 
   protected needRoom(name: string, valueBytes: number, count: number): void {
-    const problem = stepSizeProblem(name, valueBytes, count, this.bytes, this.options.hasLargeValues ? "large" : "usual");
-    if (problem !== undefined) this.giveUp(withSizeRemedy(problem, this.options.hasLargeValues === true));
+    const problem = stepSizeProblem(name, valueBytes, count, this.bytes);
+    if (problem !== undefined) this.giveUp(problem);
     this.bytes += valueBytes;
   }
 
@@ -249,15 +258,4 @@ export function wakeOf(until: unknown, field = "until"): Pick<Snooze, "forMs" | 
   const forMs = durationMsOf(typeof until === "number" ? Math.max(0, until) : (until as string), field);
   if (forMs > limits.sleepMaxMs) throw new RangeError("must end within a year");
   return { forMs };
-}
-
-/** Refuses the commonest values that JSON would silently turn into {} or null. Others are stored, because many handlers ignore them. */
-function jsonOf(result: unknown, losses: Losses): string {
-  if (typeof result === "function" || typeof result === "symbol") throw new TypeError(`a ${typeof result}`);
-  const replacer = (key: string, value: unknown): unknown => {
-    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(String(value));
-    if (value instanceof Map || value instanceof Set || value instanceof Promise) throw new TypeError(`a ${value.constructor.name}`);
-    return losses.replacer(key, value);
-  };
-  return JSON.stringify(result, replacer) ?? "";
 }

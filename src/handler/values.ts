@@ -2,6 +2,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { lostGetters } from "../base/lost-getters.ts";
+import { lostKind, markingLosses } from "../base/lost-values.ts";
 import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
@@ -12,32 +13,29 @@ type Replacer = (key: string, value: unknown) => unknown;
 export type ResultContext = { readonly output: OutputSink };
 
 const REASON_MAX_CHARS = 200;
-const OPAQUE_KINDS = /^\[object (Map|Set|WeakMap|WeakSet|Promise|Error|RegExp|ArrayBuffer|Blob|Response|Headers|Generator)\]$/;
+const CANNOT_HOLD = "JSON can't hold ";
 
-/** Warns, once, of a value that JSON silently turns into {}, null or nothing. The value is stored that way all the same. */
-export class Losses {
-  warning: string | undefined;
-  readonly replacer: Replacer;
+const advisedClasses = new WeakSet<object>();
 
-  constructor(what: string, output: OutputSink, advise?: (message: string) => void) {
-    this.replacer = (key, value) => {
-      const kind = lostKind(value, key === "");
-      // Most handlers never read those getters, so they don't mark the run.
-      const getters = kind === undefined ? lostGetters(value) : undefined;
-      if (getters !== undefined) advise?.(`in the ${what}, ${getters}`);
-      if (kind === undefined || this.warning !== undefined) return value;
-      this.warning = `the ${what} lost data: JSON can't hold ${kind}`;
-      output.write("log", `warn ${this.warning}\n`);
-      return value;
-    };
-  }
+/** A replacer for a handler's result, which is omitted if it would change. Callers in any language read it, so it can't have marks. */
+export function refusingLosses(advise: (message: string) => void): Replacer {
+  return (key, value) => {
+    const kind = lostKind(value, key === "");
+    if (kind !== undefined) throw new TypeError(CANNOT_HOLD + kind);
+    // Most callers read only an instance's fields, so its getters aren't worth the whole result.
+    const getters = lostGetters(value);
+    const own = getters === undefined ? undefined : (Object.getPrototypeOf(value) as object);
+    if (own !== undefined && !advisedClasses.has(own)) {
+      advisedClasses.add(own);
+      advise(`in the result, ${getters}`);
+    }
+    return value;
+  };
 }
 
-function lostKind(value: unknown, isWhole: boolean): string | undefined {
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
-  if (typeof value === "function" || typeof value === "symbol") return isWhole ? `a ${typeof value}` : undefined;
-  const kind = typeof value === "object" ? OPAQUE_KINDS.exec(Object.prototype.toString.call(value))?.[1] : undefined;
-  return kind && `the type ${kind}`;
+/** If that is why a result was omitted, names what JSON couldn't hold. */
+export function lostKindIn(omission: string): string | undefined {
+  return omission.startsWith(CANNOT_HOLD) ? omission.slice(CANNOT_HOLD.length).split(";")[0] : undefined;
 }
 
 /** An undefined `value` means there is no result. */
@@ -65,8 +63,8 @@ export function resultOmitted(why: string, { output }: { readonly output: Output
 }
 
 /** Serializes a checkpoint as ASCII-only JSON, which is also safe in a header. */
-export function checkpointText(value: unknown, replacer?: Replacer): string {
-  const json = orElse(() => JSON.stringify(value, replacer), undefined);
+export function checkpointText(value: unknown): string {
+  const json = typeof value === "function" ? undefined : orElse(() => JSON.stringify(value, markingLosses()), undefined);
   const text = json?.replaceAll(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
   return checked("checkpoint", text, "; save only where to resume, such as a row number or a file name, and store the rest elsewhere");
 }

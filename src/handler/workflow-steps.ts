@@ -29,6 +29,8 @@ import { CallHistory, isWorkLabel, listed } from "./call-history.ts";
 import { HeldCalls } from "./held-calls.ts";
 import { PlainLog } from "./plain-log.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
+import { lostValue } from "../base/lost-values.ts";
+import { lostKindIn } from "./values.ts";
 
 /** `dueAtMs` is on the worker's monotonic clock. */
 type OpenWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
@@ -197,6 +199,9 @@ export class WorkflowSteps extends StepRuntime {
         throw error;
       }
       if (!wantsResult) return undefined;
+      // Many parents never look at such a result, like the response that a child's last call has returned.
+      const lost = omitted && lostKindIn(omitted);
+      if (lost) return lostValue(lost, `the result of call "${name}"`);
       // The child has done its work, so a `catch` must not compensate for it.
       if (omitted !== undefined)
         this.giveUp(`call "${name}": the child's result was omitted (${omitted}); to ignore it, pass result: false`);

@@ -28,7 +28,7 @@ export type StoredValue<Value> = unknown extends Value
 /** Any of these calls can suspend the run, so keep connections, locks and transactions inside one step. */
 export type WorkflowFunctions = {
   /**
-   * Calls `run` until it succeeds or has used its retries, and stores the outcome: up to 64 KiB of JSON, or a `StepError`. Later attempts
+   * Calls `run` until it succeeds or has used its retries, and stores the outcome: up to 256 KiB of JSON, or a `StepError`. Later attempts
    * get the same outcome without calling `run`. Steps need unique names. They can run in parallel, but can't be nested.
    */
   step<Value>(name: string, run: (step: WorkflowStepContext) => Value, options?: WorkflowStepOptions): Promise<StoredValue<Awaited<Value>>>;

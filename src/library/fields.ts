@@ -140,7 +140,7 @@ function keepDuration(value: Duration | undefined, field: string): string | unde
 function retryFields(defaults: RetrySettings, own: RetrySettings): WireFields {
   for (const each of [defaults, own]) checkNames(each, RETRY_OPTIONS, "retry");
   if (typeof (defaults.invalid ?? false) !== "boolean") throw invalid("retry.invalid", "expected true or false");
-  if (own.invalid !== undefined && own.invalid !== (defaults.invalid ?? false)) {
+  if (own.invalid !== undefined && own.invalid !== (defaults.invalid ?? true)) {
     throw invalid("retry.invalid", "belongs in the job's definition, where the worker reads it");
   }
   return {

@@ -15,6 +15,8 @@ import type { WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WaitOptions } from "../handler/workflow-types.ts";
 import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
+import { UnreadablePayload } from "../handler/unreadable.ts";
+import { parseMarked } from "../base/lost-values.ts";
 
 type Optional = "traceparent" | "upstream" | "checkpoint";
 type Given = "jobId" | "executionId" | "namespace" | "attempt" | "token" | "payload" | "labels" | "inputs" | "signal";
@@ -64,6 +66,7 @@ export function toHandlers(
       return around === undefined ? runDefinition(job, host, context) : runAround(job, host, around, context, runDefinition);
     });
     if (job.isWorkflow === true) handlers.set(abilityType(job.type, "workflow"), declarationOnly);
+    if (job.options.delivery === "at_most_once") handlers.set(abilityType(job.type, "atMostOnce"), declarationOnly);
     for (const hook of hookNames) {
       if (job.options[hook] !== undefined) handlers.set(abilityType(job.type, hook), (host) => runHook(job, hook, host, around));
     }
@@ -111,9 +114,8 @@ export function isInsideHandler(): boolean {
 async function runDefinition({ options, isWorkflow }: JobDefinition, host: HostContext, context: JobContext): Promise<unknown> {
   const verdict = options.input === undefined ? { value: host.payload ?? undefined } : await validated(options.input, host.payload);
   if (verdict.issues !== undefined) {
-    const { message } = refusalOf(verdict, "payload");
-    if (options.retry?.invalid === true) throw new Error(message);
-    throw new GiveUp(`${message}; to retry during a deployment, define the job with \`retry: { invalid: true }\``);
+    const error = new UnreadablePayload(refusalOf(verdict, "payload").message);
+    throw options.retry?.invalid === false ? new GiveUp(error.message) : error;
   }
   host.begin?.();
   if (isWorkflow !== true) return await options.run?.(verdict.value, context);
@@ -148,7 +150,7 @@ async function runHook(job: JobDefinition, hook: HookName, host: HostContext, ar
 }
 
 function storedValue(json: string): unknown {
-  return json === "" ? undefined : JSON.parse(json);
+  return json === "" ? undefined : parseMarked(json, "a step");
 }
 
 /** A payload that `input` refuses may be why the run failed, and must not keep the hook from reporting that. */
@@ -173,5 +175,5 @@ function contextOf({ type }: JobDefinition, host: HostContext): JobContext {
 }
 
 function declarationOnly(): Promise<never> {
-  return Promise.reject(new GiveUp("this type only declares a workflow; enqueue the workflow's own type"));
+  return Promise.reject(new GiveUp("this type only declares how a job runs; enqueue the job's own type"));
 }

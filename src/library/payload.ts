@@ -8,6 +8,7 @@ import { invalid } from "./errors.ts";
 import type { SchemaVerdict, StandardSchema } from "../base/json-types.ts";
 import { lostGetters } from "../base/lost-getters.ts";
 import type { JobDefinition } from "./types.ts";
+import { checkReadBack } from "./read-back.ts";
 
 const ISSUES_SHOWN = 5;
 const PLAIN_DEPTH_MAX = 16;
@@ -48,7 +49,8 @@ export function checkedPayload({ options: { input } }: JobDefinition, payload: u
   }
   return andThen(input && validated(input, JSON.parse(text)), (verdict) => {
     if (verdict?.issues !== undefined) throw refusalOf(verdict, field);
-    return text === "null" ? undefined : new JsonText(text);
+    const checked = input && verdict && !isPlain ? checkReadBack(input, payload, verdict.value, field) : undefined;
+    return andThen(checked, () => (text === "null" ? undefined : new JsonText(text)));
   });
 }
 

@@ -25,7 +25,7 @@ export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unk
   checkNames(options, job ? ["id", "start", "largeValues"] : ["id", "largeValues"]);
   if (typeof topic !== "string" || topic === "") throw invalid("topic", "expected a text that isn't empty");
   const { largeValues = job?.options.largeValues } = options;
-  const own = { topic, value: valueText(given, largeValues === true), id: options.id === undefined ? undefined : String(options.id) };
+  const own = { topic, value: valueText(given), id: options.id === undefined ? undefined : String(options.id) };
   const isRun = isObject(target) && !("id" in target) && "executionId" in target;
   const id = job ? undefined : referenceOf(isRun ? String(target["executionId"]) : (target as JobReference)).id;
   const start = job && "start" in options ? prepareJob(link, job, options.start, { key, ...(largeValues && { largeValues }) }) : undefined;
@@ -33,11 +33,11 @@ export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unk
   return { to: job ? idFor(link, job, key) : (id as string), isRun, body };
 }
 
-function valueText(value: unknown, hasLargeValues: boolean): JsonText | undefined {
+function valueText(value: unknown): JsonText | undefined {
   if (value === undefined) return undefined;
   checkJson(value, "value", true, []);
   const text = JSON.stringify(value);
-  const problem = signalSizeProblem(text, hasLargeValues);
+  const problem = signalSizeProblem(text);
   if (problem !== undefined) throw new PawlError("too_large", problem, { field: "value" });
   return new JsonText(text);
 }

@@ -45,10 +45,7 @@ export const libraryLimits = {
   /** How many queues' names a connection remembers, to warn of similar ones. */
   queueNamesMax: 1_000,
   progressEveryMs: 200,
-  /**
-   * How long a worker waits for an aborted handler to stop. A departing worker waits equally long for the cluster to confirm that it has
-   * left.
-   */
+  /** How long a departing worker waits for the cluster to confirm that it has left. */
   farewellMs: 5_000,
   /** How long after a drain a signal is raised again, if nothing but the workers has heard it. */
   resignalMs: 5_000,

@@ -113,7 +113,6 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
     timeout_ms: context.timeoutMs,
     at_most_once: context.deliverOnce,
     last_attempt: context.lastAttempt,
-    large_values: true,
     chosen_settings: context.settings && chosenSettings(context.settings, context.deliverOnce),
     checkpoint: checkpoint === undefined ? undefined : JSON.parse(checkpoint),
     upstream: context.upstream?.map(presentUpstreamRun),

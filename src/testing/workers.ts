@@ -65,11 +65,7 @@ export class TestWorkers {
     if (hosted.length > 0) this.replaceOnNodes(hosted, handlers);
     const types = body.types.filter((type) => !Object.hasOwn(io.onNodes, splitAbilityType(type)?.jobType ?? type));
     if (types.length === 0) return undefined;
-    const { worker } = callFrom(
-      options.name ?? `test-worker-${++this.count}`,
-      { ...body, types, features: ["steps", "large_values"] },
-      admin,
-    );
+    const { worker } = callFrom(options.name ?? `test-worker-${++this.count}`, { ...body, types, features: ["steps"] }, admin);
     return io.attach(worker, handlers, graceMs);
   }
 

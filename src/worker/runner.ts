@@ -407,7 +407,6 @@ export class Runner {
       ...(details.cpu === undefined ? {} : { cpu: details.cpu }),
       ...(details.keepsResult === undefined ? {} : { keepsResult: details.keepsResult }),
       ...(details.codes === undefined ? {} : { codes: details.codes }),
-      ...(details.hasLargeValues && { hasLargeValues: true }),
       ...(details.waitsForTarget && { waitsForTarget: true }),
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),

@@ -29,7 +29,6 @@ export type StartDetails = {
   readonly heartbeatMs?: number;
   /** What it gives back is kept. */
   readonly keepsResult?: boolean;
-  readonly hasLargeValues?: true;
   readonly outputEncoding?: string;
   /** Its `exit_codes` or `status_codes`: a job has only those that fit its type. */
   readonly codes?: string;
@@ -156,7 +155,6 @@ export function detailsOf(columns: DetailColumns, i: number, sequence: number, f
   if (resources?.cpuMilli) details.cpu = resources.cpuMilli / 1_000;
   if (heartbeatMs !== undefined) details.heartbeatMs = heartbeatMs;
   if (spec.keepsResult) details.keepsResult = true;
-  if (spec.class.hasLargeValues) details.hasLargeValues = true;
   if (spec.class.targetWaitMs !== undefined) details.waitsForTarget = true;
   if (spec.outputEncoding) details.outputEncoding = spec.outputEncoding;
   if (spec.schedule.kind === "alert") details.everyMs = spec.schedule.everyMs;

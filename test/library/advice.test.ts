@@ -17,7 +17,7 @@ test("a worker names, once, the settings of its definition that a job lacks", as
   // oxfmt-ignore
   const settings: JobSettings = {
     retry: { attempts: 5 }, timeout: "1m", heartbeatTimeout: "30s", queue: ":pay", priority: "high", concurrencyKey: "bank",
-    maxConcurrent: 2, rate: "10/1s", tags: ["gpu"], keep: { completed: "1d" }, largeValues: true,
+    maxConcurrent: 2, rate: "10/1s", tags: ["gpu"], keep: { completed: "1d" },
   };
   const pay = defineJob("pay", { ...settings, run });
   const wire = defineJob("wire", { delivery: "at_most_once", run });
@@ -29,10 +29,10 @@ test("a worker names, once, the settings of its definition that a job lacks", as
     await app.pawl.advance("1s");
     named.push((await adviceFor(app, id)).flatMap((line) => line.match(/(?<=`)\w+(?=`)/g) ?? []));
   }
-  assert.deepEqual(named, [[], [], Object.keys(settings), [], ["delivery"], []]);
+  assert.deepEqual(named, [[], [], Object.keys(settings), [], [], []]);
 });
 
-test("getters that JSON drops are named once for each class, in steps, results and payloads", async () => {
+test("getters that JSON drops are named once for each class, in results", async () => {
   const replyClass = (name: string): new () => { readonly text: string } => {
     class Reply {
       readonly parts = ["hi"];
@@ -42,19 +42,14 @@ test("getters that JSON drops are named once for each class, in steps, results a
     }
     return Object.defineProperty(class extends Reply {}, "name", { value: name });
   };
-  const [Asked, Returned, Sent] = [replyClass("Asked"), replyClass("Returned"), replyClass("Sent")];
-  const agent = defineWorkflow("agent", {
-    async run(_: object, { step }) {
-      for (const name of ["one", "two"]) await step(name, () => ({ at: new Date(0), replies: [new Asked()] }));
-      return new Returned();
-    },
-  });
+  const Returned = replyClass("Returned");
+  const agent = defineWorkflow("agent", { run: () => [new Returned(), new Returned()] });
   await using app = await Application.start([agent]);
-  const { id } = await app.pawl.enqueue(agent, { inner: new Sent() });
+  const { id } = await app.pawl.enqueue(agent);
   await app.pawl.advance("1s");
   assert.deepEqual(
     [...(await adviceFor(app, id)), ...app.warnings].map((line) => /the class (\w+) \(text\)/.exec(line)?.[1]),
-    ["Asked", "Returned", "Sent"],
+    ["Returned"],
   );
   assert.equal((await app.pawl.runs(agent))[0]?.warning, undefined);
 });
@@ -68,12 +63,4 @@ test("a concurrency key that is used in two queues gives one warning", async () 
   for (const queue of [":remove", "default"]) await app.pawl.enqueue(save, undefined, { concurrencyKey: "a", queue });
   assert.equal(app.warnings.length, 1);
   assert.match(String(app.warnings[0]), /are in ":documents" and ":remove", so they can start in any order/);
-});
-
-test("a setting that isn't a finite number gives a warning", async () => {
-  const job = defineJob("job", { maxConcurrent: Number(undefined), retry: { attempts: Infinity }, concurrencyKey: "a", run });
-  await using app = await Application.start([job]);
-  await app.pawl.enqueue(job);
-  const named = app.warnings.flatMap((warning) => /`(.+)` of job is (\w+), and is ignored/.exec(warning)?.slice(1).join(" ") ?? []);
-  assert.deepEqual(named, ["retry.attempts Infinity", "maxConcurrent NaN"]);
 });

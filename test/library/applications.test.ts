@@ -119,12 +119,6 @@ test("a Retry that is cut to an hour is reported, and one that doesn't count isn
   for (const text of [reports, cluster.warnings.join()]) assert.equal(text.match(/maxDelay.{0,40}count: false/g)?.length, 1, text);
 });
 
-test("a payload that the worker's schema refuses is retried only on request", async () => {
-  const failure = (invalid: boolean): Promise<unknown> | undefined => {
-    const { job } = toHandlers([defineJob("job", { input: dated, retry: { invalid }, run: () => assert.fail() })]);
-    return job?.({ payload: {} } as never).catch((error: Error) => `${error instanceof GiveUp} ${error.message}`);
-  };
-  assert.match(String(await failure(false)), /^true payload.when: .*retry: { invalid: true }/);
-  assert.equal(await failure(true), "false payload.when: expected a date");
-  await assert.rejects(new Scripted().pawl.enqueue(mail, 1, { retry: { invalid: true } }), /belongs in the job's definition/);
+test("only a definition decides what becomes of a payload that the worker's schema refuses", async () => {
+  await assert.rejects(new Scripted().pawl.enqueue(mail, 1, { retry: { invalid: false } }), /belongs in the job's definition/);
 });

@@ -89,11 +89,13 @@ test("a call that can't work fails the run, and no catch sees it", async () => {
     [({ call }) => call("a", { type: "shell", options: {} }, { command: "true" }), /a type of your own/],
   ];
   for (const [program, expected] of cases) {
-    const { notes, run } = await finish((ctx, play) => Promise.resolve(program(ctx, play)).catch(play.note), { others: [...others, large] });
+    const { notes, run } = await finish((ctx, play) => Promise.resolve(program(ctx, play)).catch(play.note), {
+      others: [...others, large],
+    });
     assert.deepEqual([notes, run.status], [[], "failed"]);
     assert.match(run.error ?? "", expected);
   }
-  assert.equal((await finish(({ call }) => call("ä b", echo, large, { result: false }), { others })).run.status, "completed");
+  assert.equal((await finish(({ call }) => call("ä b", large, undefined, { result: false }), { others: [large] })).run.status, "completed");
   assert.equal((await finish(({ call }) => call("a", nested, limits.childDepthMax - 1), { others })).run.status, "completed");
   assert.match((await finish(({ call }) => call("a", nested, limits.childDepthMax), { others })).run.error ?? "", /16 levels deep/);
 });

@@ -1,10 +1,11 @@
 // The handlers that hosts.test.ts runs on every host, and how each must end. clients/python/tests/host_cases.py has the same handlers.
 
 import { once } from "node:events";
-import { setTimeout } from "node:timers/promises";
+import { pause } from "../../src/base/pause.ts";
 import type { Client } from "../../src/client/index.ts";
 import { GiveUp, JobFailed, Retry, defineJob, defineWorkflow, toHandlers } from "../../src/library/index.ts";
 import type { JobContext, JobDefinition, JobSettings } from "../../src/library/index.ts";
+import { realSystem } from "../../src/system.ts";
 
 export type HostName = "work" | "strict" | "testPawl" | "embedded" | "createWorker" | "plugin" | "python";
 /** `error` matches the status and error of a run that didn't complete. */
@@ -58,10 +59,10 @@ export const cases: Readonly<Record<string, Case>> = {
   not_json: { run: () => 1n, ends: omitted },
   map: {
     run: () => ({ totals: new Map([[1, 2]]) }),
-    ends: { result: { totals: {} }, warning: /JSON can't hold the type Map/ },
+    ends: { warning: /omitted: JSON can't hold the type Map/ },
     except: { python: { result: { totals: { 1: 2 } } } },
   },
-  nan: { run: () => [Number.NaN], ends: { result: [null], warning: /JSON can't hold NaN/ }, except: { python: { warning: /left out/ } } },
+  nan: { run: () => [Number.NaN], ends: omitted },
   throws: { run: () => raise(new Error(HALF_EMOJI)), ends: { error: /a\ufffd$/, attempt: 2 } },
   several_errors: {
     run: () => raise(new AggregateError([new Error("refused by a"), new Error("refused by b")])),
@@ -92,7 +93,7 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   finishes_late: {
     settings: { timeout: "1s" },
-    run: ({ signal }) => signal.aborted || (current.delay?.("1500ms") ?? setTimeout(1_500)).then(() => "done"),
+    run: ({ signal }) => signal.aborted || (current.delay?.("1500ms") ?? pause(realSystem, 1_500)).then(() => "done"),
     ends: { result: "done" },
   },
   logs_omitted: {

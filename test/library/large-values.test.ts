@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { redriveAdvice } from "../../src/cli/format/steps.ts";
 import { defineJob } from "../../src/library/index.ts";
 import { limits } from "../../src/limits.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { WorkflowPlay, now, type Program } from "./workflow-play.ts";
 
-const { enqueue, finish } = WorkflowPlay;
+const { enqueue, finish, start } = WorkflowPlay;
 const MAX = limits.largeValueMaxBytes;
 /** It has this size as JSON. */
 const text = (bytes: number): string => "x".repeat(bytes - 2);
@@ -25,6 +26,29 @@ test("a result can have 256 KiB, on members and on workers", async () => {
     for (const [at, { id }] of kept.entries()) assert.ok((await pawl.status(id))?.result === text(sizes[at] as number), `result ${at}`);
     for (const { id } of omitted) assert.match(String((await pawl.status(id))?.resultOmitted), /the limit is 262144$/);
   }
+});
+
+test("steps can have 4 MiB with their escapes, and the hook gets them all", async () => {
+  for (const [value, fitting] of [
+    [text(MAX - 2), 16],
+    ['"'.repeat(MAX / 2 - 2), 8],
+  ] as const) {
+    let seen: unknown[] = [];
+    const endless: Program = async ({ step }) => {
+      for (let round = 0; ; round++) await step(`s${round}`, () => value);
+    };
+    const { run } = await finish(endless, { onFailure: (_, { steps }) => void (seen = Object.values(steps)) });
+    assert.match(String(run.error), new RegExp(`"s${fitting}" takes the run's values beyond 4194304 bytes;`));
+    assert.equal(seen.filter((each) => each === value).length, fitting);
+  }
+});
+
+test("a step that is too large fails its run, and nothing advises an option", async () => {
+  await using play = await start(({ step }) => step("ask", () => text(MAX + 1)));
+  const letter = (await play.pawl.client.deadLetters.page({})).items[0];
+  assert.ok(letter !== undefined);
+  assert.match(letter.error, /returned 262145 bytes, but the limit is 262144; store large data elsewhere, and return its id$/);
+  assert.match(redriveAdvice(letter, await play.run()), /A redrive repeats that work.*unless the step returns less$/);
 });
 
 test("a redrive's option for larger limits is accepted, and changes no job", async () => {

@@ -97,22 +97,21 @@ test("a wait that breaks a rule fails the run", async () => {
 
 test("an oversized signal is too large even if its job is missing or has finished", async () => {
   await using play = await start(async () => undefined);
-  const value = "x".repeat(limits.signalMaxBytes);
-  for (const id of ["nobody", play.id])
-    await assert.rejects(play.pawl.signal(id, "big", value, { largeValues: true }), { code: "too_large" }, id);
+  const value = "x".repeat(limits.largeValueMaxBytes);
+  for (const id of ["nobody", play.id]) await assert.rejects(play.pawl.signal(id, "big", value), { code: "too_large" }, id);
 });
 
 test("beyond its limits the sender is refused, and the run is unharmed", async () => {
   await using play = await start(listener);
   const { pawl, id } = play;
-  const large = "x".repeat(limits.signalMaxBytes - 2);
-  await assert.rejects(pawl.signal(id, "big", `${large}x`), { code: "too_large" });
+  const large = "x".repeat(limits.largeValueMaxBytes - 4);
+  await assert.rejects(pawl.signal(id, "big", `${large}xxx`), { code: "too_large" });
   await assert.rejects(pawl.signal(id, "a\n"), { code: "invalid" });
   await pawl.client.namespaces.set("default", { step_bytes: 1 });
   await pawl.signal(id, "big", large);
   await assert.rejects(pawl.signal(id, "big", 1), { code: "capacity", message: /limit of 1 bytes/ });
   await pawl.client.namespaces.set("default", { step_bytes: 2 ** 30 });
-  for (let count = 1; count < limits.signalsMaxBytes / limits.signalMaxBytes; count++) await pawl.signal(id, "big", large);
+  for (let count = 1; count < limits.largeValuesMaxBytes / limits.largeValueMaxBytes; count++) await pawl.signal(id, "big", large);
   await assert.rejects(pawl.signal(id, "big", 1), { code: "capacity", field: "signal" });
   await pawl.signal(id, "a");
   await pawl.advance("1d");

@@ -60,7 +60,9 @@ test("a step uses its retries before catch or finally see anything", async () =>
     } finally {
       await ctx.step("clean", () => note("clean"));
     }
-    await ctx.step("mail", () => (note(ctx.isLastAttempt), down())).catch((error: Error) => note([error instanceof StepError, ctx.isLastAttempt]));
+    await ctx
+      .step("mail", () => (note(ctx.isLastAttempt), down()))
+      .catch((error: Error) => note([error instanceof StepError, ctx.isLastAttempt]));
   });
   assert.deepEqual(notes, ["1 upload", "1 upload", "1 clean", "1 false", "1 false", "1 true", "1 true,true"]);
   assert.match(end, /^completed/);
@@ -131,11 +133,10 @@ test("misuse fails the run without retries, even if the handler swallows the err
     [({ step, sleep }) => step("a", () => sleep("b", 1)), /sleep "b" is inside step "a"/],
     [({ step }) => step("", () => 1), /name must be/],
     [({ step }) => step("a", () => 1n), /"a" returned a value that JSON can't hold/],
-    [({ step }) => step("a", () => [new Map()]), /can't hold: a Map/],
     [({ sleep }) => sleep("a", "soon"), /sleep "a".*expected a duration/],
     [({ sleep }) => sleep("a", new Date("2030-01-01")), /"a" must end within a year/],
-    [many(1, "é".repeat(40_000)), /"s0" returned 80002 bytes/],
-    [many(18, "x".repeat(60_000)), /"s17" takes the run's values beyond/],
+    [many(1, "é".repeat(140_000)), /"s0" returned 280002 bytes/],
+    [many(18, "x".repeat(240_000)), /"s17" takes the run's values beyond/],
     [many(1_001, ""), /"s1000": a run can have 1000 steps/],
   ];
   for (const [program, expected] of cases) {
@@ -259,14 +260,6 @@ test("a run names the step that failed, and a redrive can retry its stored failu
   const { status, warning, failed_step: failed } = await newest();
   assert.deepEqual([status, failed, calls.length, calls[1]], ["completed", undefined, 5, calls[4]]);
   assert.match(warning ?? "", /without reaching the stored step "notify"/);
-});
-
-test("a value that JSON empties marks the run, even after a sleep", async () => {
-  const { end, warning } = await ran(async ({ step, sleep }) => {
-    await step("pay", () => new Response("ok"));
-    await sleep("rest", 1);
-  });
-  assert.deepEqual([end, warning], ["completed on attempt 2", `the value of step "pay" lost data: JSON can't hold the type Response`]);
 });
 
 test("nobody is told to rename a step that has just failed", async () => {

@@ -9,7 +9,6 @@ import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
 import { demand } from "./oracle.ts";
-import { LARGE_TYPE } from "./large-values.ts";
 import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import type { WorkerSimContext } from "./remotes.ts";
 import { StepFace } from "./stepface.ts";
@@ -51,7 +50,7 @@ class HttpWorkerProcess {
     };
     const report = (batch: ResultBatch): void => this.ended(batch);
     if (around.judge.overruns) this.about = { ...this.about, offer: { ...offer, types: [OVERRUN_TYPE] } };
-    if (around.judge.largeValues) this.about = { ...this.about, offer: { ...offer, types: [LARGE_TYPE] } };
+    if (around.judge.largeValues) this.about = { ...this.about, offer: { ...offer, types: around.judge.largeValues.types } };
     this.face =
       (around.judge.overruns ?? around.judge.largeValues)?.face(this.process, report, node) ??
       this.stepFace() ??

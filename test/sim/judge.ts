@@ -38,7 +38,7 @@
 //   I34                  pods.ts: no attempt runs two pods, and no pod is left behind
 //   I35                  backups.ts: only members take backups, and their status is true
 //   I38                  actions.ts: waking adds no run, and a summary sees its items' newest outcomes
-//   I86                  large-values.ts: large results reach the state whole, from workers that have declared support
+//   I86                  large-values.ts: large results reach the state whole
 //   I40                  overruns.ts: an attempt stays open while its handler overruns its timeout
 //   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 //   I41                  counts.ts: the kept counts equal a scan
@@ -436,7 +436,10 @@ export class Judge {
       const { spec } = classes.value(jobs.class[job] as number);
       const hasSteps = spec.jobType === STEP_TYPE || spec.jobType === FLOW_TYPE;
       // A run keeps the definition that it started with, whatever becomes of its job (H12, H28).
-      const isOnce = live.attempt[slot] !== 0 && state.classOfLive(slot).delivery === "at_most_once";
+      const { delivery, jobType } = state.classOfLive(slot);
+      const offered = state.nodes.withSession(live.session[slot] as number)?.offer?.types;
+      const isDeclared = supports(state, "declaredDelivery") && offered?.includes(`${jobType}~atMostOnce`) === true;
+      const isOnce = live.attempt[slot] !== 0 && (delivery === "at_most_once" || isDeclared);
       if (isOnce && !hasSteps) this.onceOnly.add(live.sequence[slot] as number);
       // What waits while its job is changed is queued from then on.
       const counts = state.version === 1 || state.occupies(slot);

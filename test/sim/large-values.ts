@@ -16,19 +16,23 @@ import type { WorkerSimContext } from "./remotes.ts";
 import { judged } from "./warnings.ts";
 import type { Process } from "./world.ts";
 
-export const LARGE_TYPE = "verbose";
+const LARGE_TYPE = "verbose";
 const SIZES = [65_536, 70_000, limits.largeValueMaxBytes];
 
 const resultOf = (sequence: number): string => `"${String(sequence).padEnd((SIZES[sequence % SIZES.length] as number) - 2, "x")}"`;
 
 export class LargeValues {
   readonly counts = { kept: 0, onHttpWorkers: 0 };
+  readonly types: readonly string[];
+  unknown = 0;
   private readonly around: WorkerSimContext;
   private readonly jobIds = new Map<number, string>();
   private submitted = 0;
 
-  constructor(around: WorkerSimContext) {
+  /** With `isOnce`, the workers declare their type as at most once, so that I2 applies to its runs. */
+  constructor(around: WorkerSimContext, isOnce = false) {
     this.around = around;
+    this.types = isOnce ? [LARGE_TYPE, `${LARGE_TYPE}~atMostOnce`] : [LARGE_TYPE];
   }
 
   begin(nodes: readonly SimNode[]): void {
@@ -38,7 +42,12 @@ export class LargeValues {
     const node = world.pick(nodes);
     if (!node.up) return;
     const job = { ...spec(at(Math.floor(world.wallMs)), { jobType: LARGE_TYPE }), keepsResult: true };
-    node.assembled?.replica.submit({ kind: "create", jobId: `${LARGE_TYPE}-${this.submitted++}`, spec: job }, undefined, 200, () => undefined);
+    node.assembled?.replica.submit(
+      { kind: "create", jobId: `${LARGE_TYPE}-${this.submitted++}`, spec: job },
+      undefined,
+      200,
+      () => undefined,
+    );
   }
 
   face(process: Process, report: (batch: ResultBatch) => void, node: string): OverrunFace {
@@ -72,6 +81,7 @@ export class LargeValues {
     const { live, nodes } = state;
     for (const { sequence, ending } of records) {
       const jobId = this.jobIds.get(sequence);
+      this.unknown += Number(jobId !== undefined && endings[ending] === "unknown");
       if (jobId === undefined || endings[ending] !== "completed") continue;
       const { result } = extrasOf(state, sequence, jobId) ?? {};
       demand(result === resultOf(sequence), "I86", `${jobId} has a result of ${result?.length} bytes`);

@@ -20,7 +20,6 @@ import { Silences } from "./silences.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { Process, type World } from "./world.ts";
 import { BACKUP_TYPE } from "../../src/definition/backup-job.ts";
-import { LARGE_TYPE } from "./large-values.ts";
 
 const GRACE_MS = 2_000;
 const POLL_MS = 50;
@@ -83,13 +82,14 @@ class SimWorker {
     this.birth = 1 + Math.floor(world.random() * 2 ** 40);
     const lostAfterMs = world.pick([15_000, 15_000, 25_000, 60_000]);
     const { pods, overruns, largeValues } = around.judge;
+    const own = overruns ? [OVERRUN_TYPE] : largeValues?.types;
     const tags = pods ? ["template:default"] : [];
     const types = [...offer.types, ...(around.judge.backups ? [BACKUP_TYPE] : []), ...(around.judge.hooks ? hookedTypes(id) : [])];
     const about = {
       node: id,
       slots: SLOTS,
       tags,
-      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(overruns && { types: [OVERRUN_TYPE] }), ...(largeValues && { types: [LARGE_TYPE] }) },
+      offer: { ...offer, types, bootId, ...(pods && poolOffer), ...(own && { types: own }) },
       lostAfterMs,
       birth: this.birth,
     };

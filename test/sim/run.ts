@@ -95,6 +95,8 @@ export type RunOptions = {
   readonly overruns?: boolean;
   /** The workers run only jobs that return large results (large-values.ts). */
   readonly largeValues?: boolean;
+  /** Those workers declare their type as at most once. */
+  readonly declaresOnce?: boolean;
   readonly trace?: (line: string) => void;
 };
 
@@ -174,7 +176,7 @@ export class Simulation implements Field {
     if (options.actions) this.judge.actions = new Actions(this.judge.reference.state);
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
     if (options.hooks) this.judge.hooks = new Hooks(this.judge.reference.state);
-    if (options.largeValues) this.judge.largeValues = new LargeValues(this);
+    if (options.largeValues) this.judge.largeValues = new LargeValues(this, options.declaresOnce);
     if (options.overruns) this.judge.overruns = new Overruns(this);
     if (options.pods) this.judge.pods = new SimKubernetes(this);
     if (options.steps) this.judge.steps = new StepPrograms(this.judge.reference);

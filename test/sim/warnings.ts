@@ -38,8 +38,6 @@ export class Warnings {
     if (type === "execution.retrying") demand(lastErrorOf(state, sequence) !== GAVE_UP, "I27", `${sequence} is retried after giving up`);
     if (type === "execution.warned") this.announced = sequence;
     if (type !== "execution.completed" || record === undefined) return;
-    // Invariant I86 checks which results are omitted.
-    if (record.note.startsWith("result omitted")) return;
     // Invariant I55 checks what a note says about signals. A workflow is also warned about the losers of its races.
     const note = record.note.replace(
       /(?:; )?(?:\d+ signals? w\w+ never read|(?:signal|call|(?:the handler returned before )?step) "race-\d).*/,

@@ -64,14 +64,7 @@ class AdviceTest(unittest.TestCase):
     def test_a_worker_names_the_settings_that_a_job_lacks_once(self):
         bare = pawl.define_job("pay", input=type(None))
         message = self.only_warning(lambda: [self.pawl.enqueue(each) for each in (pay, mail, bare, bare)])
-        self.assertIn("without `delivery`, `queue`, `large_values`, which", message)
-
-    def test_a_step_that_is_too_large_names_the_redrive_that_helps(self):
-        job = self.pawl.enqueue(scrape)
-        with self.assertRaisesRegex(pawl.JobFailed, "redrive JOB --resume --large-values"):
-            job.result()
-        self.assertEqual(self.pawl.jobs(scrape).redrive(steps="resume", large_values=True).changed, 1)
-        self.assertEqual(job.result(), 70_000)
+        self.assertIn("without `queue`, which", message)
 
     def test_a_concurrency_key_in_two_queues_gives_one_warning(self):
         queues = ":a", "default:a", ":b", ":c"

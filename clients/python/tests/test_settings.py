@@ -22,8 +22,8 @@ class SettingsTest(unittest.TestCase):
             self.assertEqual(job.result(), 1)
             self.assertEqual(jobs.client.jobs.get(job.id)["keep"], {"completed": "PT1S"})
 
-    def test_large_values_raises_the_limits_of_signals_steps_and_results(self):
-        @pawl.define_workflow("echo", large_values=True)
+    def test_signals_steps_and_results_have_one_limit(self):
+        @pawl.define_workflow("echo")
         def echo(size, attempt):
             value = "x" * size if size else attempt.wait_for("text", timeout="1h").value
             return attempt.step("copy", lambda: value)
@@ -31,14 +31,12 @@ class SettingsTest(unittest.TestCase):
         text = "x" * (256 * 1024 - 2)
         with test_pawl([echo]) as jobs:
             by_id, by_key = jobs.enqueue(echo, 0), jobs.enqueue(echo, 0, key="k")
-            with self.assertRaisesRegex(pawl.Rejected, "large_values"):
-                jobs.signal(by_id, "text", text)
-            jobs.signal(by_id, "text", text, large_values=True)
+            with self.assertRaisesRegex(pawl.Rejected, "262144"):
+                jobs.signal(by_id, "text", text + "x")
+            jobs.signal(by_id, "text", text, large_values=False)
             jobs.signal(echo, "k", "text", text)
             self.assertTrue(by_id.result() == by_key.result() == text)
-            for size, is_large in (5000, False), (70_000, False), (len(text) + 1, True):
-                with self.assertRaisesRegex(Exception, "or 262144 with large_values"):
-                    jobs.enqueue(echo, size, large_values=is_large).result()
+            self.assertRaisesRegex(pawl.JobFailed, "the limit is 262144;", jobs.enqueue(echo, len(text) + 1).result)
 
     def test_a_concurrency_key_is_stored_as_typescript_stores_it(self):
         plain = define("plain")

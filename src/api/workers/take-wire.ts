@@ -274,7 +274,8 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: rea
   if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
   // Without this, the libraries of 0.7.0 would apply their smaller limits.
   if (features.includes("large_values")) sent.large_values = true;
-  if (features.includes("chosen_settings") && details.settings) sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
+  if (features.includes("chosen_settings") && details.settings)
+    sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
   if (inputs) sent.inputs = inputs;
   if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
   if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;

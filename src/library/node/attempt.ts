@@ -131,7 +131,6 @@ export class TakenRun {
         ({ jobId, executionId: id ?? undefined, status, result: JSON.stringify(result), resultOmitted, error })),
       // Only the cluster knows whether the job keeps its result.
       keepsResult: true,
-      hasLargeValues: taken.large_values,
       output: { write: (_, text) => this.write(String(text)) },
       stepHost: () => this.stepHost(),
       heartbeat: () => void (this.hasHeartbeat = true),
@@ -161,6 +160,7 @@ export class TakenRun {
     }
     const { isFinal, waitMs, snooze } = outcome;
     const error = outcome.error.slice(0, ERROR_MAX_CHARS).toWellFormed();
+    if (outcome.isGivenBack === true) return { outcome: "declined", error, retry_after: `${waitMs ?? 0}ms` };
     if (snooze?.seen !== undefined) {
       const { seen, ticket, forMs, progress, note, awaitsRest } = snooze;
       const own = { ...(ticket && { ticket }), ...(note && { note }), ...(progress && { progress: JSON.parse(progress) as unknown }) };
@@ -191,17 +191,14 @@ export class TakenRun {
     owner.ended(this);
     if (ending.error === undefined || ending.outcome === "snoozed") return;
     const advice = Number.parseFloat(ending.retry_after ?? "") > limits.retryAfterMaxMs ? ` (${DELAY_CUT})` : "";
-    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} failed: ${ending.error}${advice}`);
+    const how = ending.outcome === "declined" ? "was handed back" : "failed";
+    owner.warn(`attempt ${taken.attempt} of the ${taken.type} job ${taken.job_id} ${how}: ${ending.error}${advice}`);
   }
 
   stop(why: string, ending: Ending = { outcome: "interrupted" }): void {
     if (!this.isCancellable) return;
     this.stopped = { ending, atMs: this.owner.system.monotonicMs() };
     this.controller.abort(stopReason(why, ending.outcome === "timeout"));
-  }
-
-  interrupt(why: string): void {
-    this.stop(why);
   }
 
   /** Enforces the attempt's timeout, even if the cluster is unreachable. Returns whether a report is due. */

@@ -84,8 +84,8 @@ export class TakeSession {
     this.warn = link.options.warn;
     this.caller = new Caller(link.options);
     this.settings = settings;
-    const features = ["steps", "large_values", "move", ...(settings.comparesSettings === true ? ["chosen_settings"] : [])];
-    this.bodyStart = JSON.stringify({ ...settings.description, features, overrun_types: Object.keys(settings.handlers) }).slice(0, -1);
+    const features = ["steps", "large_values", "move", "late_results", ...(settings.comparesSettings === true ? ["chosen_settings"] : [])];
+    this.bodyStart = JSON.stringify({ ...settings.description, features }).slice(0, -1);
     const send = (steps: readonly TakenStep[]): Promise<StoreVerdicts | undefined> =>
       this.sendSteps(steps).catch((error: unknown) => void this.close(error));
     this.steps = new StepBatches(
@@ -137,7 +137,7 @@ export class TakeSession {
   private close(error?: unknown): void {
     this.end ??= { error };
     for (const call of [...this.open.values(), ...this.stepStops.open]) call.abort(REPLACED);
-    for (const attempt of this.attempts.values()) attempt.interrupt("the worker has stopped");
+    for (const attempt of this.attempts.values()) attempt.stop("the worker has stopped");
     this.schedule();
   }
 
@@ -182,7 +182,7 @@ export class TakeSession {
     const nowMs = this.system.monotonicMs();
     this.ticking = undefined;
     for (const attempt of this.attempts.values()) {
-      if (nowMs >= this.interruptAtMs) attempt.interrupt("the worker is stopping");
+      if (nowMs >= this.interruptAtMs) attempt.stop("the worker is stopping");
       if (attempt.tick(nowMs) && !(attempt.isSending && attempt.unconfirmed?.outcome !== undefined)) this.due.add(attempt);
     }
     if (this.isLeaving && this.isIdle()) this.giveUpAtMs = Math.min(this.giveUpAtMs, nowMs + libraryLimits.farewellMs);

@@ -24,7 +24,10 @@ export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDe
 
 const newFeatures: readonly WorkerFeature[] = [
   { name: "a secret URL or key", isNeededBy: ({ payload }, jobType) => jobType === "http" && hasSecretAddress(payload) },
-  { name: "steps above its size limit", isNeededBy: ({ steps, settings }) => settings?.class.hasLargeValues !== true && hasLargeSteps(steps) },
+  {
+    name: "steps above its size limit",
+    isNeededBy: ({ steps, settings }) => settings?.class.hasLargeValues !== true && hasLargeSteps(steps),
+  },
 ];
 
 /** An older worker would fail the run at its next large step. */

@@ -35,7 +35,7 @@ from ._runner import is_inside_handler, log
 from ._schedules import Schedule, ScheduleChanges, build_schedules, send_schedules
 from ._setting_warnings import SettingWarnings, chosen_settings
 from ._settings import FilePath, find_devs, find_servers
-from ._steps import LARGE_VALUE_MAX_BYTES, OR_LARGE
+from ._steps import LARGE_VALUE_MAX_BYTES
 from ._values import encode
 from ._worker import Worker
 from .types import NewJob
@@ -50,7 +50,6 @@ GROUP_LABEL = "pawl-group"
 # The roles and the permission that allow creating jobs.
 WRITERS = ("submitter", "operator", "admin", "jobs:write")
 OUTBOX_RECEIPTS_MAX = 10_000
-SIGNAL_MAX_BYTES = 65_536
 
 # The receipts of the newest outbox rows, by the identity of the id that was returned, since a job can have several rows. Each entry keeps
 # its id alive. A subclass of str could carry the receipt, but some database drivers and serializers refuse those.
@@ -276,7 +275,7 @@ class Pawl:
         """Signals a one-off job, by its key or its id, and returns that id. The signal is kept until a `wait_for` reads it.
 
         The run ignores a later signal with the same `id`. If there is no such job, `start` is the payload to create it with.
-        A value above 64 KiB needs `large_values`, in the definition or here.
+        `large_values` does nothing, unless the cluster holds its state version at 7.
         """
         job_id, signal = self._signal(job, rest, options)
         self._lanes.run(job_id, partial(self._changes.signal, job_id, signal))
@@ -378,7 +377,7 @@ class Pawl:
         ) -> Any:
             is_large = large_values or job._fields.get("large_values", False)
             created = {} if start is UNSET else {"start": self._build(job, start, {"key": key, "large_values": is_large or None})}
-            return self.id_of(job, key), {**_signal_fields(topic, value, id=id, large_values=is_large), **created}
+            return self.id_of(job, key), {**_signal_fields(topic, value, id=id), **created}
 
         if isinstance(job, JobDefinition):
             return cast("tuple[str, dict[str, Any]]", by_key(*rest, **options))
@@ -407,7 +406,7 @@ class Pawl:
 
     def _retry_policy(self, job: AnyJob, retry: Mapping[str, Any]) -> dict[str, Any]:
         policy = dict(retry)
-        if policy.pop("invalid", False) != job._retries_invalid:
+        if policy.pop("invalid", True) != job._fields.get("retry", {}).get("invalid", True):
             raise invalid("retry.invalid", "belongs in the job's definition, where the worker reads it")
         if job.type not in self._capped_types and (cap := default_cap_seconds(policy)) is not None:
             self._capped_types.add(job.type)
@@ -507,9 +506,8 @@ class Pawl:
 def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None, large_values: bool = False) -> dict[str, Any]:
     if not isinstance(topic, str) or not topic:
         raise invalid("topic", f"must be text that isn't empty; got {topic!r}")
-    max_bytes, which = (LARGE_VALUE_MAX_BYTES, " with large_values") if large_values else (SIGNAL_MAX_BYTES, f", {OR_LARGE}")
     try:
-        written = UNSET if value is UNSET else storable_copy(encode(value, "value"), "signal", max_bytes, which)
+        written = UNSET if value is UNSET else storable_copy(encode(value, "value"), "signal", LARGE_VALUE_MAX_BYTES)
     except (ValueError, RecursionError) as error:
         raise invalid("value", str(error)) from None
     return _given(topic=topic, value=written, id=UNSET if id is None else str(id))

@@ -21,7 +21,7 @@ TICK_SECONDS = 0.2
 WAIT_MAX_SECONDS = 20.0
 RETRY_MAX_SECONDS = 1.0
 PAUSE_SECONDS = 0.5
-# How long interrupted handlers get to end, and Pawl to confirm that the worker has left.
+# How long Pawl gets to confirm the last results, and that the worker has left.
 FAREWELL_SECONDS = 5.0
 
 Mailbox = SimpleQueue[Union[Literal["stop", "left"], BaseException]]
@@ -56,8 +56,8 @@ class Session:
         except BaseException:
             self._ledger.leave()
             self._ledger.interrupt()
-            deadline = time.monotonic() + FAREWELL_SECONDS
-            while self._ledger.is_running() and time.monotonic() < deadline:
+            while self._ledger.is_running():
+                self._ledger.tick()
                 time.sleep(TICK_SECONDS / 10)
             raise
         finally:
@@ -83,7 +83,7 @@ class Session:
     def _leave(self, grace: float) -> None:
         log.info("stopping; running attempts have %g seconds to finish", grace)
         self._ledger.leave()
-        busy_at = time.monotonic()
+        busy_at = running_at = time.monotonic()
         interrupt_at = busy_at + grace
         has_left = False
         while not (has_left and self._ledger.is_empty()):
@@ -92,7 +92,9 @@ class Session:
                 self._ledger.interrupt()
             if not self._ledger.is_empty():
                 busy_at = now
-            if now >= min(busy_at, interrupt_at) + FAREWELL_SECONDS:
+            if self._ledger.is_running():
+                running_at = now
+            if now >= max(running_at, min(busy_at, interrupt_at)) + FAREWELL_SECONDS:
                 log.warning("stopped before every attempt had ended and Pawl had confirmed it; Pawl will treat the rest as lost")
                 return
             message = self._tick()
@@ -153,11 +155,9 @@ class Session:
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
-        features = {"features": ["steps", "large_values", "move"]}
+        features = {"features": ["steps", "large_values", "move", "late_results"]}
         if self._ledger.compares_settings:
             features["features"].append("chosen_settings")
-        if self._ledger.overrun_types:
-            features["overrun_types"] = self._ledger.overrun_types
         if light_types := self._ledger.light_types:
             features["light_types"] = light_types
         return {**self._description, **features, "newest": str(self._ledger.newest), "leaving": self._ledger.refuses_work}
