@@ -33,7 +33,7 @@ import { bulkQuery, newJob } from "./schemas.ts";
 import type { BulkQuery } from "./schemas.ts";
 import { withKnownSecrets } from "./routes/secrets.ts";
 import type { CreateMode } from "../jobs/bulk.ts";
-import { modeOf, submitBatch } from "./job-input/if-exists.ts";
+import { fixedTimes, modeOf, type FixedTimes, submitBatch } from "./job-input/if-exists.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/batch-stream.ts";
 import { mayReplace } from "../jobs/bulk.ts";
@@ -49,7 +49,8 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
       body: newJob, query: bulkQuery, answers: { 200: answers.bulk }, contentType: NDJSON,
       handle: async ({ body, query, origin, caller, header }) => {
         const mode = modeOf(query);
-        const request = { backend, system, body, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header) };
+        const isFixed = fixedTimes(mode, header);
+        const request = { backend, system, body, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header), isFixed };
         if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request);
         if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} bulk requests are already open`);
         open++;
@@ -90,6 +91,7 @@ type Parts = {
   readonly origin: ChangeOrigin;
   readonly caller: Requester;
   readonly inNodeTime: ToNodeTime;
+  readonly isFixed: FixedTimes;
 };
 
 /** Whose change a chunk is, and by which key and hash it is known. */
@@ -170,14 +172,15 @@ class ListOfJobs {
 
   /** False, and nothing taken, from the first chunk on for which the request has no room. */
   private async takeChunks(chunks: Iterable<Chunk>): Promise<boolean> {
-    const { window, parts: { backend, caller, system, mode, query, inNodeTime } } = this;
+    const { window, parts: { backend, caller, system, mode, query, inNodeTime, isFixed } } = this;
     const timed: ToNodeTime = (body, line = 1) => inNodeTime(body, line - 1 - (query.cursor ?? 0));
+    const fixed: FixedTimes = (body, line = 1) => isFixed(body, line - 1 - (query.cursor ?? 0));
     for (const chunk of chunks) {
       this.lines += chunk.lastLine - chunk.firstLine + 1;
       if (this.lines > this.linesMax) return false;
       while (this.untold.length >= limits.bulkChunksInFlightMax) await this.untold[0];
       if (this.hasBroken || this.answer.destroyed) return true;
-      const parsed = readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed);
+      const parsed = readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed, fixed);
       const read = await withKnownSecrets(backend, parsed, chunk.bytes);
       // (B5)
       while ((read.hasFollowers || mayReplace(mode)) && this.untold.length > 0) await this.untold[0];

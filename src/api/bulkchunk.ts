@@ -18,7 +18,7 @@ import { checkedJobBody } from "./parse.ts";
 import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
 import { shownRefusal } from "./responses/stored-errors.ts";
-import { presentAccepted, specInMode } from "./job-input/if-exists.ts";
+import { presentAccepted, specInMode, type FixedTimes } from "./job-input/if-exists.ts";
 import { reasonField } from "../protocol/error-reasons.ts";
 import { asSent } from "./job-input/caller-clock.ts";
 
@@ -48,6 +48,7 @@ const writer = new BulkWriter();
 
 export function readChunk(
   chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string, mode?: CreateMode, timed = asSent,
+  isFixed?: FixedTimes,
 ): ReadChunk {
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);
@@ -64,7 +65,7 @@ export function readChunk(
       const asked = specInMode(placed(timed(body, firstLine + place), caller), mode, backend, nowMs, ownId);
       const spec = scoped(asked, asked.namespace, caller);
       checkMayMake(caller, spec);
-      writer.add(ownId, spec);
+      writer.add(ownId, spec, isFixed?.(body, firstLine + place));
       hasFollowers ||= spec.schedule.kind === "after";
       places.push(place);
     } catch (error) {

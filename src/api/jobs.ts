@@ -34,7 +34,7 @@ import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
-import { modeOf, restartOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
+import { fixedTimes, modeOf, restartOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
 import { jobFilterOf } from "./routes/list-filters.ts";
 import { erasureRoutes } from "./routes/erasures.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
@@ -184,7 +184,8 @@ async function submit(backend: Backend, system: System, call: Call<NewJobBody, C
     if (mode === undefined) return { ...first, status: 201 };
   }
   const creation = { kind: "create", jobId, spec } as const;
-  const result = await (mode === undefined ? changed(backend, creation, origin) : submitInMode(backend, creation, mode, origin));
+  const isFixed = fixedTimes(mode, call.header)(body);
+  const result = await (mode === undefined ? changed(backend, creation, origin) : submitInMode(backend, creation, mode, origin, isFixed));
   // Only the state knows when such a job is due.
   if (result.status === 200 || mode?.atLatestMs !== undefined) return result;
   const { body: done, headers } = result;
@@ -196,9 +197,9 @@ async function submit(backend: Backend, system: System, call: Call<NewJobBody, C
 const writer = new BulkWriter();
 
 async function submitInMode(
-  backend: Backend, { jobId, spec }: Extract<Change, { kind: "create" }>, mode: CreateMode, origin: ChangeOrigin,
+  backend: Backend, { jobId, spec }: Extract<Change, { kind: "create" }>, mode: CreateMode, origin: ChangeOrigin, hasFixedTime: boolean,
 ): Promise<Result> {
-  writer.add(jobId, spec);
+  writer.add(jobId, spec, hasFixedTime);
   const { index, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: refusal.field });
   const body = presentAccepted(jobId, mode, existing?.[0], index);

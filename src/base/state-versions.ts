@@ -141,6 +141,8 @@ export const introducedIn = {
   signalsOfKeys: 8,
   /** A set for the very time that has already run starts nothing. */
   setsOfPastRuns: 8,
+  /** A recurring job's own `keep` counts from the end of each run. */
+  keepOfRuns: 8,
   /** A job's run becomes a workflow at its first step. A workflow can be retried, await its family's rest, and stop one child. */
   oneSetOfRules: 8,
 } as const;

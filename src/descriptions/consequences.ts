@@ -65,13 +65,16 @@ export function keyText(isFinal: boolean, isOne = true): string {
   return isFinal ? `${keys} stay taken, as after a success.` : `${keys} become free, so ${jobs} can be enqueued again.`;
 }
 
-/** What a deletion with these effects means, or "" if it concerns nothing but the jobs themselves. */
-export function deletionText(effects: CancelEffects, isFinal: boolean, isOne = false): string {
+/** Cancelling a run, or many jobs by a filter, frees only the keys of jobs that have done nothing. */
+export const BEGUN_KEYS = "A job keeps its id and key if it has begun its steps, gets a hook or completes its attempt.";
+
+/** What a deletion with these effects means, or "" if it concerns nothing but the jobs themselves. Without `isOne`, it is by a filter. */
+export function deletionText(effects: CancelEffects, isFinal: boolean, isOne?: boolean): string {
   const hasHooks = (effects.hooks ?? 0) + (effects.descendant_hooks ?? 0) + (effects.possible_hooks ?? 0) > 0;
   return sentences(
-    effectsText(effects, isOne),
+    effectsText(effects, isOne ?? false),
     isFinal && !hasHooks && (isOne ? NO_HOOK : "No hook runs, so the work that they have already done isn't undone."),
-    (isFinal || hasHooks) && keyText(isFinal, isOne),
+    (isFinal || hasHooks) && (isFinal || isOne !== undefined ? keyText(isFinal, isOne ?? false) : BEGUN_KEYS),
   );
 }
 
@@ -88,7 +91,7 @@ export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly
   const hooks = letters.filter(({ has_on_cancel: hasHook }) => hasHook).length;
   if (!isFinal) {
     const who = isOne ? "It has failed, so its onCancel hook runs" : `The onCancel hooks of ${count(hooks, "failed workflow")} run`;
-    const freed = jobs.some(({ status }) => status === "cancelled") && "A job that was cancelled permanently can then be enqueued again.";
+    const freed = jobs.some(({ status }) => status === "cancelled") && "A cancelled job that has kept its key can then be enqueued again.";
     return sentences(deletionText(effects, false, isOne), hooks > 0 && `${who} only if you cancel permanently.`, freed);
   }
   if (jobs.every(({ status }) => status === "cancelled")) return `${isOne ? "It is" : "They are"} already cancelled, so no hook runs.`;
@@ -130,6 +133,7 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
   return sentences(
     caution && `${caution} Check that first.`,
     steps === "fresh" && effectsText(letter.cancel_effects),
+    steps !== "fresh" && letter.held_descendants && "Its held descendants go on once its hook has ended.",
     letter.aside_warning !== undefined && "Its parent stays failed until you resume that too.",
   );
 }

@@ -3,7 +3,8 @@
 // (U1) The first due times are empty until the leader fills them in, at the moment the entry is put together.
 //
 //   u8 form, u32 jobs, u16 schedules, u16 classes, their texts; per job: f64 first due time, f64 anchor or instant, u16 schedule
-//   (0: one-shot, else its text's place + 1), u16 class, u8 paused; then per job its id and its spec, each with its length
+//   (0: one-shot, else its text's place + 1), u16 class, u8 (1: paused; 2: its caller named its time); then per job its id and its
+//   spec, each with its length
 // Form 2, from state version 4 on, ends with its mode: u8 bits (1: replace, else keep; 2: declares types; 4: hold; 8: restart;
 // 32: keeps signals), f64 at_latest or -1.
 
@@ -69,7 +70,7 @@ export class BulkWriter {
     return this.fixed.length + this.bodies.length;
   }
 
-  add(jobId: string, spec: JobSpec): void {
+  add(jobId: string, spec: JobSpec, hasFixedTime = false): void {
     const { schedule } = spec;
     const { fixed } = this;
     assert(this.count < TEXTS_MAX, "a batch has fewer jobs than its places can name");
@@ -78,7 +79,7 @@ export class BulkWriter {
     const hasNoText = schedule.kind === "at" || schedule.kind === "boot";
     fixed.u16(hasNoText ? 0 : this.schedules.place(keyOf(schedule), schedule, scheduleText) + 1);
     fixed.u16(this.classes.place(spec.class, spec.class, cachedClassText));
-    fixed.u8(spec.paused ? 1 : 0);
+    fixed.u8(spec.paused ? 1 : hasFixedTime ? 2 : 0);
     this.bodies.string(jobId);
     this.bodies.string(specText(spec));
     this.count++;
@@ -226,6 +227,11 @@ export class Bulk {
 
   isPaused(i: number): boolean {
     return this.data[this.fixedAt + i * FIXED_BYTES + 20] === 1;
+  }
+
+  /** Whether the job's time is an instant of the caller's, rather than now or a delay. */
+  hasFixedTime(i: number): boolean {
+    return this.data[this.fixedAt + i * FIXED_BYTES + 20] === 2;
   }
 
   /** Its id and its spec, as they are stored in a block of definitions. */

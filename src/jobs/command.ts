@@ -311,6 +311,7 @@ function encodeDecision(out: ByteWriter, command: Extract<Command, { kind: "redr
 }
 
 /** Bits of a cancel command. */
+export const UNFINISHED_CANCEL = 4;
 export const HOLD_CANCEL = 8;
 export const FINAL_CANCEL = 16;
 

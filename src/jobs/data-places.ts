@@ -31,7 +31,7 @@ const withWipe = { ...atOnce, erasure: "wiped" } as const;
 export const dataPlaces: readonly DataPlace[] = [
   { name: "Bodies", holds: "payload, labels, results, inputs, timelines", files: "bodies/", ...withWipe },
   { name: "Job rows", holds: "payloads that aren't in bodies", rows: ["ended/", "dead/", "carried/"], ...atOnce },
-  { name: "Steps and signals", holds: "those of a dead letter", rows: ["steps/", "mail/", "family/"], ...atOnce },
+  { name: "Steps, signals and checkpoint", holds: "those of a dead letter", rows: ["steps/", "mail/", "family/"], ...atOnce },
   {
     name: "Batches",
     holds: "the payloads of jobs that were sent together",

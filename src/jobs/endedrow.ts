@@ -21,7 +21,7 @@ export type EndedFacts = {
   readonly lastEnding?: number | undefined;
   /** It was cancelled with `hold=true` (apply/holding.ts). */
   readonly isOnHold?: boolean;
-  /** It was cancelled with `final`, so its id stays taken. Since state version 6. */
+  /** It was cancelled with `final`, or after it had begun, so its id stays taken. Since state version 6. */
   readonly keepsId?: boolean | undefined;
   /** Its place in a segment of its day. Rows of earlier state versions have none until they are moved. */
   readonly place?: number;

@@ -47,6 +47,8 @@ export type DeadLetterView = {
   readonly redriveWarning?: string | undefined;
   readonly asideWarning?: string | undefined;
   readonly restartWarning?: string | undefined;
+  /** The first few of the descendants that its failure holds. */
+  readonly heldDescendants?: readonly string[] | undefined;
   readonly hasOnCancel?: boolean | undefined;
   readonly onFailure?: { readonly status: string; readonly endedAtMs?: number | undefined } | undefined;
   readonly cancelEffects?: CancelEffects | undefined;

@@ -10,15 +10,18 @@ import type { State } from "./state.ts";
 import { isFailure } from "./tables/jobtable.ts";
 
 /** Returns undefined if the body stays for as long as the history. The time is always in the future. */
-export function keptUntil({ groups, clockMs }: State, spec: SpecSettings, facts: EndedFacts): number | undefined {
+export function keptUntil(state: State, spec: SpecSettings, facts: EndedFacts): number | undefined {
   const which = isFailure(lastEndingOf(facts)) ? "failedMs" : "completedMs";
-  const askedMs = spec.keep?.[which] || groups.spaces.get(spec.namespace)?.keep?.[which];
-  if (!askedMs) return undefined;
+  const askedMs = spec.keep?.[which] || state.groups.spaces.get(spec.namespace)?.keep?.[which];
+  return askedMs ? keepEnd(state, spec, askedMs, facts.endedAtMs) : undefined;
+}
+
+export function keepEnd({ clockMs }: State, spec: SpecSettings, askedMs: number, endedAtMs: number): number {
   const keepMs = spec.keepsResult === true ? Math.max(askedMs, limits.keepResultMinMs) : askedMs;
   // Rounding lets jobs share a segment, whose file is then dropped whole.
   let stepMs = SECOND_MS;
   while (2 * stepMs <= keepMs / limits.keepSteps) stepMs *= 2;
-  return Math.ceil(Math.max(facts.endedAtMs + keepMs, clockMs + 1) / stepMs) * stepMs;
+  return Math.ceil(Math.max(endedAtMs + keepMs, clockMs + 1) / stepMs) * stepMs;
 }
 
 /** The definition with only its outline and its schedule, which says what kind of job it was. */

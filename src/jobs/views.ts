@@ -179,7 +179,8 @@ type Question =
       readonly withDetails?: true;
     }
   | SurveyQuestion
-  | { readonly kind: "execution"; readonly executionId: string; readonly withAttempts?: boolean; readonly withSteps?: boolean }
+  /** With `orRedrive`, it finds the unfinished redrive that continues the run, if there is one. */
+  | ({ readonly kind: "execution"; readonly executionId: string } & Partial<Record<"withAttempts" | "withSteps" | "orRedrive", boolean>>)
   | { readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number; readonly cursor?: string | undefined }
   | { readonly kind: "nodes" } | { readonly kind: "bodies" } | { readonly kind: "space"; readonly throughDay?: number }
   | { readonly kind: "erasures" } | { readonly kind: "erasure_plans"; readonly jobIds: readonly string[]; readonly scope?: ErasureScope }

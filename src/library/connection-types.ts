@@ -9,7 +9,7 @@ import type { CancelOptions, GroupHandle, JobDefinition, JobKey, JobReference, P
 import type { WorkflowCalls } from "./workflow-types.ts";
 
 type NewerCancelOptions = {
-  /** Keeps the key taken, and also cancels a job that has failed. A failed workflow then runs its `onCancel`. */
+  /** Keeps the key taken even if the job hasn't begun, and runs a failed workflow's `onCancel` even if its work may have been undone. */
   readonly final?: boolean | undefined;
   /** Changes nothing, and returns whether the job would be cancelled. */
   readonly dryRun?: boolean | undefined;

@@ -5,7 +5,7 @@ import { isObject } from "../base/values.ts";
 import type { CreateReply } from "./batches.ts";
 import { JobChanges, type WireJob } from "./changes.ts";
 import { checkNames, checkNoMore, isBeingCancelled } from "./errors.ts";
-import { prepareList, sendList, type JobListOptions } from "./groups.ts";
+import { prepareList, sendList, type JobListOptions, type ListWriter } from "./groups.ts";
 import { isInsideHandler } from "./handlers.ts";
 import type { PawlConnection } from "./connection-types.ts";
 import { isDefinition, referenceOf, splitArguments } from "./ids.ts";
@@ -59,6 +59,7 @@ export function createConnection(
     // A job without a key has a random id. If that id already exists, an earlier attempt of this call created it, so the job is new.
     return handleOf(job, hasKey ? reply : { status: "submitted" });
   };
+  const keepUnfinished = async (job: WireJob): Promise<JobHandle> => handleOf(job, await changes.keepUnfinished(job));
   const replace = async ({ job, parameters }: PreparedSet): Promise<JobHandle> => handleOf(job, await changes.replace(job, parameters));
   const inOrder: InOrder = (job, key, send) =>
     life.call(() => {
@@ -71,8 +72,8 @@ export function createConnection(
     await link.options.transport.close();
   };
   return {
-    enqueue: enqueueCall(link, life, ordered, { keep, keepUnfinished: async (job) => handleOf(job, await changes.keepUnfinished(job)) }),
-    enqueueMany: enqueueManyCall(link, life, ordered, keep),
+    enqueue: enqueueCall(link, life, ordered, { keep, keepUnfinished }),
+    enqueueMany: enqueueManyCall(link, life, ordered, { keep, keepUnfinished, remove: (id) => changes.remove(id, "?running=leave") }),
     set: (job, payload, options, ...more: unknown[]) =>
       life.call(() => {
         checkNoMore("set", more);
@@ -138,13 +139,13 @@ function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, {
     );
 }
 
-function enqueueManyCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, keep: Creators["keep"]): Pawl["enqueueMany"] {
+function enqueueManyCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, writer: ListWriter): Pawl["enqueueMany"] {
   const call = (job: JobDefinition, payloads: Iterable<unknown>, options: JobListOptions = {}, ...more: unknown[]): Promise<object> =>
     life.call(async () => {
       checkNoMore("enqueueMany", more);
       const preparing = prepareList(link, job, payloads, options);
-      if (options?.key === undefined) return sendList(link, keep, await preparing);
-      return ordered.add("other", idOf(link, job, options.key), preparing, (list) => sendList(link, keep, list));
+      if (options?.key === undefined) return sendList(link, writer, await preparing);
+      return ordered.add("other", idOf(link, job, options.key), preparing, (list) => sendList(link, writer, list));
     });
   return call as Pawl["enqueueMany"];
 }

@@ -7,21 +7,24 @@ import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { WireJob } from "./changes.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
-import { ONE_OFF_OPTIONS, checkDefinition, jobFields } from "./fields.ts";
+import { ONE_OFF_OPTIONS, checkDefinition, isUnique, jobFields } from "./fields.ts";
 import { groupLabel, keyText, randomId } from "./ids.ts";
 import type { ClusterLink, FetchedJob } from "./link.ts";
 import { storedPayload } from "./payload.ts";
 import type { EnqueueManyOptions, JobDefinition, JobHandle } from "./types.ts";
 import { GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
+import { idsToRunAgain } from "./finished-lists.ts";
 
 export type JobListOptions = EnqueueManyOptions & {
   readonly then?: JobDefinition;
   readonly thenPayload?: unknown;
   readonly thenLabels?: EnqueueManyOptions["labels"];
 };
-type JobList = { readonly items: readonly WireJob[]; readonly summary?: WireJob; readonly label?: string };
-type Keep = (job: WireJob, hasKey: boolean) => Promise<JobHandle>;
+type JobList = { readonly items: readonly WireJob[]; readonly summary?: WireJob; readonly label?: string; readonly isUnique?: boolean };
+export type ListWriter = Readonly<Record<"keep" | "keepUnfinished", (job: WireJob, hasKey: boolean) => Promise<JobHandle>>> & {
+  remove(id: string): Promise<unknown>;
+};
 
 const OPTIONS = [...ONE_OFF_OPTIONS, "then", "thenPayload", "thenLabels"];
 
@@ -54,10 +57,11 @@ export async function prepareList(
   const label = await groupLabel(then?.type ?? null, payloads);
   const ids = await Promise.all(payloads.map((_, at) => itemId(namespace, job.type, key, at)));
   const items = ids.map((id, at) => ({ ...fields, job_id: id, namespace, payload: payloads[at] }));
-  if (then === undefined) return { items, label };
+  const keyed = { items, label, isUnique: isUnique(job.options, {}) };
+  if (then === undefined) return keyed;
   const summary = { ...summaryFields, job_id: await summaryId(namespace, job.type, key, then.type), namespace, payload: summaryPayload };
-  if (ids.length === 0) return { items, label, summary };
-  return { items, label, summary: { ...summary, misfire: undefined, depends_on: ids.map((id) => ({ job_id: id, on: "completion" })) } };
+  if (ids.length === 0) return { ...keyed, summary };
+  return { ...keyed, summary: { ...summary, misfire: undefined, depends_on: ids.map((id) => ({ job_id: id, on: "completion" })) } };
 }
 
 /** A summary gets its items' results, so the call's labels and `keep` follow them. What the summary sets itself wins. */
@@ -100,14 +104,23 @@ async function checkSummary(link: ClusterLink, id: string, label: string | undef
   }
 }
 
-export async function sendList(link: ClusterLink, keep: Keep, { items, summary, label }: JobList): Promise<object> {
+export async function sendList(link: ClusterLink, writer: ListWriter, list: JobList): Promise<object> {
+  const { items, summary, label } = list;
+  const again = list.isUnique ? await idsToRunAgain(link, summary === undefined ? items : [...items, summary]) : new Set<string>();
+  const keep = async (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
+    if (!again.has(job.job_id)) return writer.keep(job, hasKey);
+    if (job.job_id !== summary?.job_id) return writer.keepUnfinished(job, hasKey);
+    // What a job depends on can't change.
+    await writer.remove(job.job_id);
+    return writer.keep(job, hasKey);
+  };
   const stored: JobHandle[] = [];
   const keepLabelled = async (job: WireJob): Promise<JobHandle> => {
     const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [GROUP_LABEL]: label } }, true);
     if (handle.status === "kept") checkSameList(handle.id, await link.job(handle.id), label);
     return handle;
   };
-  if (summary !== undefined) await checkSummary(link, summary.job_id, label);
+  if (summary !== undefined && !again.has(summary.job_id)) await checkSummary(link, summary.job_id, label);
   try {
     if (label !== undefined && items[0] !== undefined) stored.push(await keepLabelled(items[0]));
     while (stored.length < items.length) {

@@ -121,7 +121,7 @@ export class JobSetReader {
   }
 }
 
-async function readPage<Item>(response: TransportResponse): Promise<Page<Item>> {
+export async function readPage<Item>(response: TransportResponse): Promise<Page<Item>> {
   const text = await textOf(response);
   try {
     const items: unknown = JSON.parse(text);

@@ -168,7 +168,7 @@ export type JobSet<Payload = unknown> = {
   list(
     filter?: ((JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter) & JobSetListOptions,
   ): AsyncIterable<JobSetEntry<Payload>>;
-  /** Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them. */
+  /** Continues dead letters, with their keys, steps and checkpoints. With `steps: "fresh"`, they start over. */
   redrive(options?: DeadLetterSetFilter & RedriveSettings & DryRunOption): Promise<JobSetChange>;
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */
   wake(filter?: JobSetFilter<"retrying" | "sleeping" | "scheduled"> & DryRunOption): Promise<JobSetChange>;

@@ -49,7 +49,7 @@ export function prepareSet(link: ClusterLink, job: JobDefinition, payload: unkno
     at_latest: isoDuration(atLatest, "atLatest"),
     declare_type: true,
     ...(restart === true && { restart }),
-    ...(keepSignals === true && { keep_signals: true }),
+    ...(restart === true && keepSignals !== undefined && { keep_signals: keepSignals }),
   };
   return andThen(prepareJob(link, job, payload, { ...others, key }), (prepared) => ({ job: prepared, parameters }));
 }

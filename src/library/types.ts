@@ -213,7 +213,7 @@ export type SetJobOptions = Omit<EnqueueOptions, "key" | "unique"> & {
   readonly atLatest?: Duration | undefined;
   /** Cancels the job's run first. Without it, `set` on a workflow that has begun rejects with the code "conflict". */
   readonly restart?: boolean | undefined;
-  /** With `restart`, the new run gets the signals that the old one hasn't read. */
+  /** With `restart`, `false` drops the old run's unread signals, and the ids of its signals. */
   readonly keepSignals?: boolean | undefined;
 };
 

@@ -2,7 +2,7 @@
 // (J1) A job in a namespace that the caller can't see gets the same response as a job that doesn't exist.
 
 import { PawlError } from "../base/errors.ts";
-import { executionId, parseExecutionId } from "../base/token.ts";
+import { executionId } from "../base/token.ts";
 import { everything, parseGrant, runsPrograms, type Permission, type Rights } from "../jobs/access.ts";
 import { coveredBy } from "../jobs/alert-rights.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
@@ -30,6 +30,7 @@ import { permissionFor } from "../jobs/tables/operations.ts";
 import { hookedJobId } from "../base/abilities.ts";
 import { sizeOf } from "../base/ranges.ts";
 import { formatDay } from "../base/time.ts";
+import { currentSequence } from "../jobs/apply/continued-runs.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
@@ -313,14 +314,13 @@ class Authorizer {
     const told = { book: "work", action, target: id } as const;
     const namespace = this.needOn(id, permission);
     if (namespace === undefined) return told;
-    const { idSpace } = this.state;
-    return { ...told, target: executionId(idSpace, parseExecutionId(idSpace, id) as number), namespace };
+    return { ...told, target: executionId(this.state.idSpace, currentSequence(this.state, id)), namespace };
   }
 
   /** Checks a permission and returns the execution's namespace. If the execution isn't live, the state machine rejects the change later. */
   private needOn(id: string, permission: Permission): string | undefined {
-    const { live, idSpace } = this.state;
-    const slot = live.find(parseExecutionId(idSpace, id) ?? 0);
+    const { live } = this.state;
+    const slot = live.find(currentSequence(this.state, id));
     if (slot === 0) return undefined;
     const { namespace, schedule } = settingsOf(definitionOf(this.state, live.job[slot] as number));
     // Reporting progress doesn't require read access.

@@ -45,6 +45,7 @@ import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workfl
 import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
 import { withLabels } from "../jobs/families/inheritance.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
+import { currentSequence } from "../jobs/apply/continued-runs.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
 
@@ -94,7 +95,7 @@ export function planChange(
   if (change.kind === "redrive" || change.kind === "put_aside") return { settle: undefined, command: decision(state, change, key) };
   if (change.kind === "save") {
     const { executionId, token, text, serial } = change;
-    const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
+    const sequence = currentSequence(state, executionId);
     return { settle: undefined, command: { kind: "save", key, sequence, token, text, serial } };
   }
   if (change.kind === "operate" || change.kind === "backfill" || change.kind === "end_operation") {
@@ -111,7 +112,7 @@ export function planChange(
     return { settle: undefined, command };
   }
   if (change.kind === "cancel_execution" || change.kind === "wake") {
-    const sequence = parseExecutionId(state.idSpace, change.executionId) ?? 0;
+    const sequence = currentSequence(state, change.executionId);
     if (change.kind === "wake") return { settle: undefined, command: { kind: "wake", key, sequence, wait: change.wait } };
     return { settle: undefined, command: { kind: "cancelExecution", key, sequence } };
   }

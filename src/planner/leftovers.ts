@@ -13,10 +13,14 @@ import { storedEnded } from "../jobs/tables/endedrows.ts";
 import { decodeLeftovers, type RunLeftovers } from "../jobs/tables/leftovers.ts";
 import { rangeOf } from "../jobs/tables/segments.ts";
 import { traceOf } from "../jobs/traces.ts";
-import type { RecordOf } from "../jobs/views/abouts.ts";
+import { extrasOf, type RecordOf } from "../jobs/views/abouts.ts";
 import { unlessMissing } from "../jobs/views/bodies.ts";
 import { limits } from "../limits.ts";
 import { awaitsSummarizing } from "./needs.ts";
+import { findDeadLetter } from "../jobs/tables/deadletters.ts";
+import { definitionOf } from "../jobs/tables/definitionrows.ts";
+import { findJob } from "../jobs/tables/job-ids.ts";
+import { jobFlags } from "../jobs/tables/jobtable.ts";
 
 /** How many more rows and records one turn may read. */
 type Budget = { left: number };
@@ -32,13 +36,32 @@ export function planLeftovers(state: State, recordOf: RecordOf, rows: readonly [
   const plans: LeftoversPlan[] = [];
   for (const [key, value] of rows) {
     const leftovers = decodeLeftovers(value);
-    const hasRuns = !("block" in leftovers) && !mustWait(state, leftovers, nowMs, isNeeded);
+    const hasRuns = !("block" in leftovers) && !mustWait(state, leftovers, nowMs, isNeeded) && !isAwaited(state, leftovers, budget);
     const runs = hasRuns ? unlessMissing(() => runsOf(state, recordOf, leftovers, budget)) : "missing";
     plans.push(runs === "missing" ? { key } : { key, ...runs });
     if ("block" in leftovers) budget.left -= BLOCK_COST;
     if (budget.left <= 0 || needs.size >= READERS_PER_TURN) break;
   }
   return plans;
+}
+
+/** Whether a downstream job has yet to run for this run of a recurring job, is running for it, or can be redriven for it. */
+function isAwaited(state: State, { jobId, ordinal, isOneRun }: RunLeftovers, budget: Budget): boolean {
+  const { jobs, live, links } = state;
+  const job = isOneRun ? findJob(state, jobId) : 0;
+  if (job === 0) return false;
+  const followers = links.followersOf(job);
+  budget.left -= 1 + followers.length;
+  const follows = (sequence: number | undefined): boolean =>
+    sequence !== undefined && extrasOf(state, sequence)?.after?.some(([own]) => own === ordinal) === true;
+  const needs = (follower: number): boolean => {
+    for (let slot = jobs.liveHead[follower] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
+      if (follows(live.sequence[slot])) return true;
+    }
+    if (jobs.has(follower, jobFlags.dead) && follows(findDeadLetter(state, definitionOf(state, follower).jobId)?.sequence)) return true;
+    return links.edgesOf(follower).some(({ ends }) => ends.some((end) => end.ordinal === ordinal));
+  };
+  return links.tellings.has(job) || followers.first(followers.length).some(needs);
 }
 
 const BLOCK_COST = 8;
@@ -54,6 +77,7 @@ function runsOf(state: State, recordOf: RecordOf, leftovers: RunLeftovers, budge
     return stored !== undefined && withoutValues(decodeAbout(stored)) !== undefined;
   };
   const sequences = leftovers.sequence ? [leftovers.sequence] : [];
+  if (leftovers.isOneRun) return { sequences };
   for (let next = leftovers.ordinal; next !== 0;) {
     if (budget.left-- <= 0) return { sequences, next };
     const record = recordOf(next);

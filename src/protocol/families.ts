@@ -65,17 +65,18 @@ export const children = Type.Optional(
 const refusal = Type.Object({ code: text, message: text, reason: errorReason });
 
 export const redriveAdvice = {
-  needs_force: Type.Optional(Type.String({ description: "Why the workflow may have been undone, so that a redrive needs `force`" })),
-  may_be_undone: Type.Optional(Type.String({ description: "Why a bulk redrive skips it, unless it has `force`" })),
+  needs_force: Type.Optional(Type.String({ description: "Why its work may have been undone, so that a redrive needs `force`" })),
+  may_be_undone: Type.Optional(Type.String({ description: "As `needs_force`. Before state version 8, it may apply only in bulk" })),
   final_failure: Type.Optional(Type.String({ description: "The failed step or call, if resuming wouldn't run it again" })),
   needs_retry: Type.Optional(Type.Array(text, { description: "Calls whose work can only start over, if `retry` names them" })),
   redrive_warning: Type.Optional(Type.String({ description: "What to know before you redrive or resume it" })),
   restart_warning: Type.Optional(Type.String({ description: "What to know before you redrive it afresh" })),
   cancel_effects: cancelEffects,
   aside_warning: Type.Optional(Type.String({ description: "What setting it aside means for its parent" })),
-  has_on_cancel: Type.Optional(Type.Boolean({ description: "Of a workflow: whether a final cancellation runs an onCancel hook" })),
+  held_descendants: Type.Optional(Type.Array(text, { description: "Up to ten descendants that are held until a resume or a wake" })),
+  has_on_cancel: Type.Optional(Type.Boolean({ description: "Of a workflow: whether it has an onCancel hook" })),
   on_failure: Type.Optional(
-    Type.Object({ status: text, ended_at: Type.Optional(instant) }, { description: "The state of a workflow's onFailure hook" }),
+    Type.Object({ status: text, ended_at: Type.Optional(instant) }, { description: "The state of its onFailure hook" }),
   ),
   refusal: Type.Optional(Type.Union([refusal, Type.Null()], { description: "Only with `preview`. Null if the job would run" })),
 };

@@ -12,6 +12,7 @@ import type { Backend, BulkReply } from "../backend.ts";
 import { jobSpecOf, type Known } from "../parse.ts";
 import type { CreateQuery, NewJobBody } from "../schemas.ts";
 import { receiptText } from "../../jobs/results.ts";
+import { CLOCK_HEADER, parseClockHeader } from "../../base/clock-header.ts";
 
 export function modeOf({
   if_exists: ifExists,
@@ -48,6 +49,15 @@ export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known
   const spec = jobSpecOf(body, types, nowMs, jobId, { kind: "at", atMs: Math.trunc(nowMs) });
   if (mode.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
   return spec;
+}
+
+/** Tells whether a job names an instant. Two delays can end in the same millisecond by chance, and the second must still run (H28m). */
+export type FixedTimes = (body: Pick<NewJobBody, "schedule_time">, line?: number) => boolean;
+
+export function fixedTimes(mode: CreateMode | undefined, header: (name: string) => string | undefined): FixedTimes {
+  const reading = parseClockHeader(header(CLOCK_HEADER));
+  const isDelay = (line: number): boolean => reading !== undefined && (reading.lines === undefined || reading.lines[line] === "1");
+  return (body, line = 0) => mode?.ifExists === "replace" && typeof body.schedule_time === "string" && !isDelay(line);
 }
 
 /** Accepts these types too, as `declare_type` does. */

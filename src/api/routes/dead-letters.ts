@@ -159,6 +159,7 @@ function presentLetter(letter: DeadLetterView): Json {
     ...(letter.lostChildren && { needs_retry: letter.lostChildren }),
     ...(letter.redriveWarning && { redrive_warning: letter.redriveWarning }),
     ...(letter.restartWarning && { restart_warning: letter.restartWarning }),
+    ...(letter.heldDescendants && { held_descendants: letter.heldDescendants }),
     ...(letter.hasOnCancel !== undefined && { has_on_cancel: letter.hasOnCancel }),
     ...(letter.onFailure && { on_failure: presentHook(letter.onFailure) }),
     ...(letter.cancelEffects && { cancel_effects: letter.cancelEffects }),

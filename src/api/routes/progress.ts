@@ -69,7 +69,7 @@ export function progressRoutes(backend: Backend, system: System): readonly Route
 }
 
 async function find(backend: Backend, executionId: string, consistency: Consistency): Promise<ExecutionView | undefined> {
-  return (await read(backend, "itself", { kind: "execution", executionId }, consistency)).answer.execution;
+  return (await read(backend, "itself", { kind: "execution", executionId, orRedrive: true }, consistency)).answer.execution;
 }
 
 /** Forwards a heartbeat to the attempt's node, and returns the execution's status. */

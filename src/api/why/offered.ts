@@ -7,7 +7,7 @@ import { runNow } from "./blockers.ts";
 import type { Cause } from "./facts.ts";
 
 export function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
-  if (keepsId === true) return `it was cancelled permanently; ${advice`job rm ${jobId}`} frees its ID, so it could run again`;
+  if (keepsId === true) return `it keeps its ID; ${advice`job rm ${jobId}`} frees that, so it could run again`;
   if (actions === undefined) return next;
   const canWake = actions.includes("wake");
   // A run that is woken while its target is unreachable is only parked again.

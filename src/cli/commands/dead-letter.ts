@@ -134,6 +134,7 @@ async function showLetter(id: string, options: GlobalOptions, context: Context):
     last_success: last === null ? "none in the history" : `${time(last.scheduled_at)} (${last.execution_id})`,
     attempts: execution?.attempts ?? [],
     hook: execution?.hook,
+    held: letter.held_descendants?.join(", "),
     job_type: letter.job_type,
     payload: job.payload,
   };

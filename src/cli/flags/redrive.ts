@@ -15,8 +15,8 @@ export type StepFlags = {
 
 export function addStepFlags(command: Command): Command {
   return command
-    .option("--resume", "keep the failed run's stored steps, and run only the rest")
-    .option("--fresh", "run every step again, with new keys")
+    .option("--resume", "continue the failed run, with its keys and stored steps; usually the default")
+    .option("--fresh", "start over, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
     .option("--large-values", "does nothing, unless the state version is held at 7")
     .option("--force", "redrive jobs although their work may have been undone");

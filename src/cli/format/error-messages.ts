@@ -28,8 +28,14 @@ const byReason: Readonly<Record<string, Reword>> = {
   needs_steps: advise(/say whether to resume or to start fresh$/, "redrive it with --resume to continue, or with --fresh to start over"),
   needs_fresh: advise(/start fresh$/, "start over with --fresh"),
   needs_retry: advise(/(with retry: .+)$/, "name the step or child with --retry", withRetryFlags),
-  needs_force: advise(/(redrive it with|use) force$/, "--force redrives it anyway", (verb) => `${verb} --force`),
-  needs_restart: advise(/use restart to run every step again$/, "use --restart to run every step again"),
+  needs_force: (message) =>
+    advise(/(redrive it with|use) force$/, "--force redrives it anyway", (verb) => `${verb} --force`)(message)
+      .replace("key, start fresh.", "key, use --fresh.")
+      .replace("retry that step by name", "name that step with --retry"),
+  needs_restart: (message) =>
+    message.includes("a new time")
+      ? message.replace("use restart", `use ${line("job", "trigger", "--restart")}`)
+      : advise(/use restart to run every step again$/, "use --restart to run every step again")(message),
   needs_adoption: advise(/adopt it(?=,)/, "add --adopt to take it over"),
   needs_deletion: advise(/DELETE ends the job/, `to delete the job, use ${line("job", "rm")}`),
   bodies_missing: advise(/leave bodies out of the backup$/, "back up the rest with `pawl backup --without-bodies FILE`"),

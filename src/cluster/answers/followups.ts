@@ -37,6 +37,10 @@ import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { isStepTooLarge } from "../../definition/large-values.ts";
 import { effectsOfRun, hasOnCancel, onFailureOf } from "../../jobs/families/cancel-effects.ts";
+import { supports } from "../../base/state-versions.ts";
+import { heldIn } from "../../jobs/families/holds.ts";
+import { familyOf } from "../../jobs/families/relatives.ts";
+import { NAMED_MAX } from "../../jobs/families/resumes.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -210,14 +214,16 @@ export class FollowUps {
     const { sequence, ending, steps, fingerprint: _, parent: __, isExtra: ___, ...letter } = row;
     const spec = findSpec(this.state, jobId);
     if (spec === undefined) return [];
+    const onFailure = onFailureOf(this.state, jobId, row);
     const view: DeadLetterView = {
       ...letter,
+      ...(onFailure && { onFailure }),
       ...place,
       ...(isPaused && { isPaused }),
       ...(steps !== undefined && steps.count > 0 && { steps: steps.count }),
       ...(steps?.failed !== undefined && { failedStep: steps.failed }),
       ...(steps?.isWorkflow && { isWorkflow: true }),
-      ...((steps?.isWorkflow ?? row.parent ?? hookedJobId(jobId) ?? isStepTooLarge(row.error)) && this.advice(jobId, row)),
+      ...((steps?.isWorkflow ?? onFailure ?? row.parent ?? hookedJobId(jobId) ?? isStepTooLarge(row.error)) && this.advice(jobId, row)),
       ...(isPayloadChanged(spec, row) && { isPayloadChanged: true }),
       jobId,
       executionId: sequence === 0 ? "" : executionId(this.state.idSpace, sequence),
@@ -233,9 +239,12 @@ export class FollowUps {
   private advice(jobId: string, row: DeadLetterRow): Partial<DeadLetterView> {
     const { state } = this;
     if (findDeadLetter(state, jobId)?.sequence !== row.sequence) return {};
-    const { reason, needsForce, finalFailure, lost = [], cancelled = [] } = judgeRedrive(state, row);
+    const { reason, needsForce, finalFailure, lost = [], cancelled = [] } = judgeRedrive(state, jobId, row);
+    const family = familyOf(state, row.sequence);
+    const held = family === undefined ? [] : heldIn(state, family, NAMED_MAX).map((job) => definitionOf(state, job).jobId);
     return {
-      forceReason: needsForce ? reason : undefined,
+      ...(held.length > 0 && { heldDescendants: held }),
+      forceReason: needsForce || supports(state, "continuedRuns") ? reason : undefined,
       undoneReason: reason,
       finalFailure,
       lostChildren: lost.length + cancelled.length > 0 ? [...lost, ...cancelled] : undefined,
@@ -243,7 +252,7 @@ export class FollowUps {
       asideWarning: setAsideWarning(state, jobId, row),
       restartWarning: redriveWarning(state, jobId, row, { steps: "fresh" }),
       cancelEffects: row.steps && effectsOfRun(state, row.sequence),
-      ...(row.steps?.isWorkflow && { hasOnCancel: hasOnCancel(state, row), onFailure: onFailureOf(state, jobId, row) }),
+      ...(row.steps?.isWorkflow && { hasOnCancel: hasOnCancel(state, row) }),
     };
   }
 

@@ -75,6 +75,7 @@ import { planErasures } from "./erasure-scope.ts";
 import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effects.ts";
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./families/family-views.ts";
+import { currentSequence } from "../../jobs/apply/continued-runs.ts";
 
 type JobQuery = Extract<Query, { kind: "job" }>;
 /** What a node answers from its state and history, without asking other members. */
@@ -282,10 +283,12 @@ export class Queries {
 
   private async execution(read: Read, query: Extract<Query, { kind: "execution" }>): Promise<ExecutionView | undefined> {
     const { state } = this;
-    const { executionId, withAttempts = false, withSteps = false, reader = 0 } = query;
-    const execution = await this.executions.one(read, executionId).then((run) => run && this.progress.withStep(run));
+    const { withAttempts = false, withSteps = false, reader = 0 } = query;
+    const current = query.orRedrive === true ? currentSequence(state, query.executionId) : 0;
+    const id = current === 0 ? query.executionId : executionId(state.idSpace, current);
+    const execution = await this.executions.one(read, id).then((run) => run && this.progress.withStep(run));
     if (execution === undefined || !withAttempts) return execution;
-    const { progress } = this.progress.of(executionId) ?? {};
+    const { progress } = this.progress.of(id) ?? {};
     const rights = reader === 0 ? everything : rightsOf(state, reader);
     const steps = withSteps && (await this.withSteps(read, execution, rights));
     return new Attempts(state).add(read, { ...execution, ...steps, ...(progress !== undefined && { progress }) });

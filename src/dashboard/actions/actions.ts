@@ -14,7 +14,7 @@ import type { Execution, Queue } from "../app/types.ts";
 import { duration } from "../../descriptions/humanize.ts";
 import type { WaitKind } from "../../definition/actions.ts";
 import { nameOf } from "../app/job-names.ts";
-import { cancelText, keyText } from "../../descriptions/consequences.ts";
+import { BEGUN_KEYS, cancelText, keyText } from "../../descriptions/consequences.ts";
 import { cancelPermanently, isFinal, predictDeletion } from "./cancellation.ts";
 import { awaitedEvent } from "../format/wait-reason.ts";
 
@@ -206,13 +206,13 @@ export function cancelRun(run: Execution, nowMs: number): Action {
   return { ...executionActions.cancel, title: "Cancel the run of", target: nameOf(run), about: `${nameOf(run)} ${state}. ${CANCELLING}` };
 }
 
-/** Cancelling a one-off job's only run also ends the job and frees its key, unless the user makes that final. */
+/** Cancelling a one-off job's only run also ends the job. The user can make that final. */
 export function cancelOnlyRun(run: Execution, nowMs: number): Action {
   const plain = cancelRun(run, nowMs);
   return {
     ...plain,
     canBeFinal: true,
-    predict: async (ids, values) => `${await executionActions.cancel.predict(ids)} ${keyText(isFinal(values))}`,
+    predict: async (ids, values) => `${await executionActions.cancel.predict(ids)} ${isFinal(values) ? keyText(true) : BEGUN_KEYS}`,
     command: (id, values) => (isFinal(values) ? ["pawl", "job", "rm", operand(run.job_id), "--final", "--running"] : plain.command(id)),
     call: (id, values) => (isFinal(values) ? cancelPermanently(run.job_id, "cancel") : plain.call(id)),
   };

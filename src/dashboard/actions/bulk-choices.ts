@@ -2,7 +2,7 @@
 
 import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
-import { repeatWarning } from "../../descriptions/consequences.ts";
+import { endsDeadLetter, repeatWarning } from "../../descriptions/consequences.ts";
 import { managedWarning } from "../jobs/badges.ts";
 import { redriveMany, type SeenFailures } from "../runs/dead-letters.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
@@ -68,7 +68,7 @@ export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[
     change(pauseFor(offering("pause")), offering("pause")),
     { action: trigger, jobs: offering("trigger") },
     // Jobs that depend on each other can be deleted together, so the server decides.
-    change(deleteFor(rows), [...new Set([...offering("cancel"), ...offering("update")])]),
+    change(deleteFor(rows), [...new Set([...offering("cancel").filter((job) => !endsDeadLetter(job)), ...offering("update")])]),
   ];
   // Keyboard shortcuts don't apply to a selection.
   return all.flatMap(({ action, jobs }) => (jobs.length === 0 ? [] : { action: { ...action, key: undefined }, jobs }));

@@ -16,7 +16,8 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
   const isUnknown = [...seen.values()].some(({ status }) => status === "unknown");
   // A redrive of several forces only if the user ticks a box.
   const only = seen.size === 1 ? [...seen.values()][0] : undefined;
-  const undone = only?.needs_force;
+  const doubt = steps === "fresh" ? only?.restart_warning : only?.needs_retry ? undefined : only?.redrive_warning;
+  const undone = only?.needs_force ?? doubt;
   const caution = only && redriveText(only, steps, timeText);
   const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
   const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];
@@ -56,9 +57,9 @@ function questionsForMany(seen: SeenFailures, steps: "resume" | "fresh" | undefi
   };
 }
 
-/** Returns the redrive actions to offer. If any failed run has stored steps, the user must choose between resuming and starting over. */
+/** Returns the redrive actions to offer. A failed run that has stored steps or got a hook can also start over. */
 export function redriveChoices(seen: SeenFailures, retry?: string): readonly Action[] {
-  return [...seen.values()].some(({ steps, workflow }) => steps ?? workflow)
+  return [...seen.values()].some(({ steps, workflow, on_failure: hook }) => steps ?? workflow ?? hook)
     ? [redriveAction(seen, "resume", retry), redriveAction(seen, "fresh")]
     : [redriveAction(seen)];
 }

@@ -4,7 +4,7 @@
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
-import { repeatTexts } from "../../descriptions/consequences.ts";
+import { endsDeadLetter, repeatTexts } from "../../descriptions/consequences.ts";
 import { deadLetterActions, giveUpActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
@@ -59,7 +59,8 @@ export function actionsOf(job: OfferingJob, letter?: DeadLetter, run?: Execution
     put_aside: seen && [deadLetterActions(seen).putAside, ...giveUpActions(seen)],
     trigger: triggerAction(job),
     pause,
-    cancel: { ...cancel, canBeFinal: isOneOff(job) },
+    // A dead letter has buttons of its own for giving up.
+    cancel: endsDeadLetter(job) ? undefined : { ...cancel, canBeFinal: isOneOff(job) },
   };
   const rank = (name: string): number => Number(name !== "put_aside" || letter === undefined || isWorthResuming(letter));
   return (job.actions ?? []).toSorted((one, other) => rank(one) - rank(other)).flatMap((name) => buttons[name] ?? []);

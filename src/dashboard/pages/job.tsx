@@ -27,6 +27,7 @@ import { useDeadLetter } from "../runs/use-run.ts";
 import { OneOffJob } from "./one-off-job.tsx";
 import { noteErasure } from "../app/live-stats.ts";
 import { EraseButton } from "../jobs/erase-dialog.tsx";
+import { endsDeadLetter } from "../../descriptions/consequences.ts";
 
 const RUNS = 24;
 const REVISIONS_POLL_MS = 30_000;
@@ -158,7 +159,7 @@ function Buttons({ job, actions, again }: { readonly job: Definition; readonly a
       look={action === primary ? "first" : ""}
     />
   ));
-  const remove = job.actions?.includes("cancel") && buttons.pop();
+  const remove = job.actions?.includes("cancel") && !endsDeadLetter(job) && buttons.pop();
   const copy = id !== BACKUP_JOB && (
     <a class={primary ? "" : "button first"} href={to(["new"], { like: id })}>
       Copy to a new job

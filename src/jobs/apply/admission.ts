@@ -142,13 +142,14 @@ export function hookBeside(state: State, job: number): number {
 }
 
 /**
- * Whether the job waits for a hook, or a request with `hold=true` has announced another change to the job, or to the every-node job that it
- * is a copy of (H28i).
+ * Whether the job waits for a hook, or an ancestor's failure holds it, or a request with `hold=true` has announced another change to the job,
+ * or to the every-node job that it is a copy of (H28i).
  */
 export function isOnHold(state: State, job: number): boolean {
   const { holds, everyNode } = state;
   if ((state.hooks.isBlocking && (hookAhead(state, job) || hookBeside(state, job)) !== 0) || state.ties.has(job, "awaitedRoot"))
     return true;
+  if (state.ties.has(job, "heldBy")) return true;
   return holds.jobs.size > 0 && holds.jobs.has(everyNode.copies.get(job)?.parent ?? job);
 }
 

@@ -24,6 +24,7 @@ import { setHold } from "./holding.ts";
 import { applyUpserts } from "./upsert.ts";
 import { decodeDefinition, settingsOf } from "../definition.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
+import { supports } from "../../base/state-versions.ts";
 
 export function applyCreateMany(state: State, body: ByteReader, index: number): Reply {
   const bulk = new Bulk(body.bytes());
@@ -43,7 +44,14 @@ function updateHolds(state: State, bulk: Bulk, { refused = [], existing = [] }: 
 function createAll(state: State, bulk: Bulk, index: number): Reply {
   const maker = new Maker(state, bulk, { uid: index, createdAtMs: state.clockMs });
   const done = { kind: "done", status: "submitted", jobId: undefined, sequence: undefined, index, refused: maker.run() } as const;
+  const mayChange = supports(state, "begunJobsKeepIds") && done.refused.some(({ code }) => code === "conflict");
+  if (mayChange && done.refused.length === bulk.count) return { ...done, isVoid: true };
   return bulk.mode === undefined ? done : { ...done, existing: maker.kept };
+}
+
+/** A cancelled attempt has yet to decide whether the id is taken. */
+function isUndecided(taken: Reply): boolean {
+  return taken.kind === "refused" && taken.code === "conflict";
 }
 
 type Untimed = NonNullable<ReturnType<typeof untimedIn>>;
@@ -107,7 +115,7 @@ class Maker {
     const jobId = found !== 0 || (text !== "" && storedEnded(state, text) !== undefined) ? text : "";
     const when = this.whenOf(i);
     const taken = jobId === "" ? undefined : isTaken(state, found, jobId);
-    if (taken) return bulk.mode === undefined ? taken : this.keep(i, found, jobId);
+    if (taken) return bulk.mode === undefined || isUndecided(taken) ? taken : this.keep(i, found, jobId);
     const problem =
       (this.declared && typeProblem(state, this.declared[bulk.class(i)] as ClassSpec)) ??
       notAnInstant(dueMs) ??

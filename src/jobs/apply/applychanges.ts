@@ -8,7 +8,7 @@ import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
 import { waitsThrough, afterAction, waitsThroughShortage } from "../breaks.ts";
 import type { SpecAfter } from "../breaks.ts";
-import { takeDefinition, takeRef } from "../command.ts";
+import { takeDefinition, takeRef, UNFINISHED_CANCEL } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { specFrom, splitText, untimedIn } from "../../definition/stored.ts";
@@ -54,7 +54,7 @@ import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { forgetBackups } from "./backups.ts";
 import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
-import { rescheduleWarning, restartProblem } from "./restarts.ts";
+import { rescheduleProblem, rescheduleWarning, restartProblem } from "./restarts.ts";
 import { triggerRepeats } from "../repeats.ts";
 import { deletedEnd, leaveGroup } from "../families/group-items.ts";
 import { noRunRoom } from "../run-room.ts";
@@ -63,6 +63,7 @@ import { findJob } from "../tables/job-ids.ts";
 import { isGroupItem } from "../families/relatives.ts";
 import { listJob } from "../tables/unfiled.ts";
 import { enlargeRuns } from "./enlarged-runs.ts";
+import { claimId, keepId } from "./kept-ids.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -201,6 +202,8 @@ export function applyUpdate(state: State, body: ByteReader, index: number): Repl
   if (reschedule && nextDueMs !== 0 && nextDueMs <= lastMs) return fields.oneShot ? tooEarly : stale;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
+  const repeats = reschedule ? rescheduleProblem(state, job, jobId) : undefined;
+  if (repeats) return repeats;
   const warning = reschedule ? rescheduleWarning(state, job, jobId) : undefined;
   redefine(state, job, { jobId, nextDueMs, fields, runsMax }, reschedule, definition);
   if (jobId === BACKUP_JOB) cancelRuns(state, job);
@@ -334,22 +337,26 @@ function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index
   return ref.job === 0 ? cancelEnded(state, asked, index, (bits & 1) !== 0) : cancel(state, ref, bits, asked, index);
 }
 
-/** `bits`: 1 for its running executions too, 2 for those that run after it, each of which `took` is told of. */
+/**
+ * `bits`: 1 for its running executions too, 2 for those that run after it, each of which `took` is told of. Without UNFINISHED_CANCEL, it is
+ * a deletion, which frees the ids.
+ */
 export function cancel(state: State, ref: JobRef, bits: number, asked: string, index: number, took?: (jobId: string) => void): Reply {
-  const cancelRunning = (bits & 1) !== 0;
+  const [cancelRunning, keepsIds] = [(bits & 1) !== 0, (bits & UNFINISHED_CANCEL) !== 0];
   const problem = current(state, ref);
   if (problem) return problem;
   const { job } = ref;
   const named = namedOf(state, job);
-  if ((bits & 2) === 0 && isGroupItem(state, job)) {
+  const isItem = (bits & 2) === 0 && isGroupItem(state, job);
+  if (isItem) {
     // Otherwise the summary hears how the item's last run ends.
     if (state.jobs.liveCount[job] === 0) leaveGroup(state, job, deletedEnd);
   } else if (state.jobs.has(job, jobFlags.followed)) {
     if ((bits & 2) === 0) return hasDependants(state, job);
     const done = { kind: "done", status: "cancelling", jobId: asked, sequence: undefined, index } as const;
-    if (!cancelDependants(state, named, cancelRunning, took)) return done;
+    if (!cancelDependants(state, named, cancelRunning, keepsIds, took)) return done;
   }
-  cancelNamed(state, named, cancelRunning);
+  cancelNamed(state, named, cancelRunning, keepsIds && !isItem);
   return { kind: "done", status: "cancelled", jobId: named.jobId, sequence: undefined, index };
 }
 
@@ -360,9 +367,9 @@ export function namedOf(state: State, job: number): Named {
 }
 
 /** One that was over, and stayed for those that ran after it, has left with the last of them. */
-export function cancelNamed(state: State, { job, generation, jobId }: Named, cancelRunning: boolean): void {
+export function cancelNamed(state: State, { job, generation, jobId }: Named, cancelRunning: boolean, keepsId = false): void {
   const isHere = state.jobs.pool.has(job) && state.jobs.generation[job] === generation;
-  if (isHere) cancelJob(state, job, cancelRunning);
+  if (isHere) cancelJob(state, job, cancelRunning, keepsId && claimId(state, job));
   else cancelEnded(state, jobId, 0);
 }
 
@@ -375,7 +382,7 @@ export function hasDependants(state: State, job: number): Reply {
 }
 
 /** Those last in the chains go first, as many as one entry may take. Returns whether all have gone. */
-function cancelDependants(state: State, first: Named, cancelRunning: boolean, took?: (jobId: string) => void): boolean {
+function cancelDependants(state: State, first: Named, cancelRunning: boolean, keepsIds: boolean, took?: (jobId: string) => void): boolean {
   const { links } = state;
   const chain = [first];
   for (let left = limits.deletedTogetherMax; left > 0; ) {
@@ -386,7 +393,7 @@ function cancelDependants(state: State, first: Named, cancelRunning: boolean, to
     else {
       chain.pop();
       owe(state, last.job);
-      cancelNamed(state, last, cancelRunning);
+      cancelNamed(state, last, cancelRunning, keepsIds);
       took?.(last.jobId);
       left--;
     }
@@ -403,7 +410,7 @@ export function owe(state: State, job: number): void {
   if (makeExecution(state, job, dueMs, origin.scheduled) === 0) recordUnrun(state, job, ending.skipped, dueMs, dueMs, 1, "capacity");
 }
 
-function cancelJob(state: State, job: number, cancelRunning: boolean): string {
+function cancelJob(state: State, job: number, cancelRunning: boolean, keepsId: boolean): string {
   const { jobs, live } = state;
   const generation = jobs.generation[job] as number;
   const definition = definitionOf(state, job);
@@ -419,6 +426,7 @@ function cancelJob(state: State, job: number, cancelRunning: boolean): string {
   const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
   const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
   retire(state, job, "cancelled", { ...definition, past });
+  if (keepsId) keepId(state, jobId);
   jobs.rows.touch(job);
   jobEvent(state, eventCode["job.cancelled"], job);
   if (jobs.has(job, jobFlags.follows)) unlink(state, job);

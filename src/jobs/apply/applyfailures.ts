@@ -23,9 +23,9 @@ import { takeNow, wasPutBack } from "./alert-messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, specOf, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { attachMailbox, resumeLog, resumeProblem } from "./steplife.ts";
+import { attachMailbox, isPayloadChanged, resumeLog, resumeProblem } from "./steplife.ts";
 import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
 import { noteHook } from "../families/hooks.ts";
 import { adoptChild } from "../families/children.ts";
@@ -33,6 +33,9 @@ import { salvageMailbox } from "./mail.ts";
 import { redriveWarning, setAsideWarning, withRepeatedCalls } from "../families/redrives.ts";
 import { listJob } from "../tables/unfiled.ts";
 import { enlargedClass, enlargeJob, enlargingProblem } from "./enlarged-redrives.ts";
+import { continueRun } from "./continued-runs.ts";
+import { releaseIfResumed } from "../families/holds.ts";
+import { familyOf } from "../families/relatives.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -56,14 +59,16 @@ export function applyRedrive(state: State, body: ByteReader, index: number): Rep
 }
 
 /** `requested` is the sequence number of the execution to redrive, or 0 for whichever failed last. */
-export function redrive(state: State, jobId: string, requested: number, index: number, choice: RedriveChoice = {}): Reply {
+export function redrive(state: State, jobId: string, requested: number, index: number, asked: RedriveChoice = {}): Reply {
   const letter = targetLetter(state, jobId, requested);
   if ("kind" in letter) return letter;
   if (!hasRoomToRerun(state, jobId)) return noRunRoom(state);
+  const choice = withSteps(state, jobId, letter, asked);
   const problem = redriveProblem(state, jobId, letter, choice);
   if (problem !== undefined) return problem;
-  const warning = redriveWarning(state, jobId, letter, choice);
-  const sequence = state.live.sequence[rerun(state, jobId, letter, withRepeatedCalls(state, letter, choice))] as number;
+  const warning = supports(state, "continuedRuns") ? undefined : redriveWarning(state, jobId, letter, choice);
+  const sequence = state.live.sequence[rerun(state, jobId, letter, withRepeatedCalls(state, jobId, letter, choice))] as number;
+  releaseIfResumed(state, familyOf(state, sequence));
   state.redriven++;
   return { kind: "done", status: "redriven", jobId, sequence, index, ...(warning && { warning }) };
 }
@@ -71,7 +76,23 @@ export function redrive(state: State, jobId: string, requested: number, index: n
 /** How `redrive` would refuse, given room for the run. Changes nothing. */
 export function previewRedrive(state: State, jobId: string, requested: number, choice: RedriveChoice): Reply | undefined {
   const letter = targetLetter(state, jobId, requested);
-  return "kind" in letter ? letter : redriveProblem(state, jobId, letter, choice);
+  return "kind" in letter ? letter : redriveProblem(state, jobId, letter, withSteps(state, jobId, letter, choice));
+}
+
+/**
+ * A redrive continues the failed run, unless it is for other work: a changed payload, or an alert's newer events. Nothing tells whether the
+ * stored steps of a plain run were undone, so there the caller has to choose.
+ */
+function withSteps(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): RedriveChoice {
+  if (!supports(state, "continuedRuns")) return choice;
+  const { count = 0, isWorkflow = false } = letter.steps ?? {};
+  if (count > 0) return isWorkflow ? { ...choice, steps: choice.steps ?? "resume" } : choice;
+  const job = findJob(state, jobId);
+  if (wasPutBack(state, job, letter.sequence)) return { ...choice, steps: "fresh" };
+  const ended = job === 0 ? findEnded(state, jobId) : undefined;
+  const definition = job === 0 ? ended && decodeDefinition(ended.definition) : definitionOf(state, job);
+  const isChanged = definition !== undefined && isPayloadChanged(specOf(definition), letter);
+  return { ...choice, steps: choice.steps ?? (isChanged ? "fresh" : "resume") };
 }
 
 /** Turns a dead letter into a new run, and returns its slot. The caller has checked that there is room. */
@@ -92,6 +113,7 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
   if (enlarged !== undefined) enlargeJob(state, job, enlarged);
   if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice.retry);
+  if (steps === "resume" && letter.sequence !== 0 && supports(state, "continuedRuns")) continueRun(state, slot, letter.sequence);
   if (mailbox !== undefined) attachMailbox(state, slot, mailbox);
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
   const inputs = letter.inputs && inputsOfRun(settingsOf(definitionOf(state, job)).inputs, letter.inputs);

@@ -4,8 +4,8 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { union } from "../../base/ranges.ts";
 import { decodeAbout, encodeAbout, hasResult, ownPlaces, withoutValues } from "../about.ts";
-import { segmentOf } from "../bodies.ts";
-import { decodeDefinition, type Definition, type Ended } from "../definition.ts";
+import { indexEntry, segmentOf } from "../bodies.ts";
+import { decodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
 import type { LeftoversPlan, TracePlan } from "../erasure-commands.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -28,6 +28,9 @@ import {
 import { settingNames } from "../tables/settings.ts";
 import { entryOf } from "../traces.ts";
 import { filingProgress, listWaitingRuns, noteFiling, noteLapse, recheckTime } from "../tables/unfiled.ts";
+import { DAY_MS } from "../../base/duration.ts";
+import { keepEnd } from "../keep.ts";
+import { isFailure, jobFlags } from "../tables/jobtable.ts";
 
 /** Called when a job has left the table, unless it left with its only run, which `place` has dealt with. */
 export function listLeftovers(state: State, job: number, { jobId, uid, createdAtMs }: Definition, { after, readers }: Stay = {}): void {
@@ -50,6 +53,20 @@ export function listLeftovers(state: State, job: number, { jobId, uid, createdAt
   });
 }
 
+/** Called with the record of a run. A recurring job may never finish, so its `keep` counts from the end of each run. */
+export function listRecurringRun(state: State, job: number): void {
+  const { record, clockMs: atMs } = state;
+  if (state.jobs.has(job, jobFlags.oneShot | jobFlags.deleted) || record.jobType === "noop" || !supports(state, "keepOfRuns")) return;
+  const definition = definitionOf(state, job);
+  const spec = settingsOf(definition);
+  const askedMs = spec.keep?.[isFailure(record.ending) ? "failedMs" : "completedMs"];
+  if (!askedMs) return;
+  const [{ jobId }, untilMs] = [definition, keepEnd(state, spec, askedMs, atMs)];
+  // The leader looks at the leftovers when a timed segment is due.
+  state.segments.add(Math.floor(atMs / DAY_MS), indexEntry(jobId, []), state, untilMs);
+  listRuns(state, untilMs, { atMs, jobId, ordinal: record.ordinal, sequence: record.sequence, isOneRun: true });
+}
+
 /** Called when a job comes to depend on one that is over, so that no link will join them. */
 export function addReader(state: State, upstreamId: string, dependent: number): void {
   if (!supports(state, "oneRemoval")) return;
@@ -67,6 +84,7 @@ export function mayRun(state: State, jobId: string): boolean {
 /** `isNeeded` is asked about each dependent. */
 export function mustWait(state: State, leftovers: RunLeftovers, nowMs: number, isNeeded: (jobId: string) => boolean): boolean {
   const { jobId, uid, readers = [] } = leftovers;
+  if (leftovers.isOneRun) return findDeadLetter(state, jobId)?.sequence === leftovers.sequence;
   if (readers !== "many" && readers.some(isNeeded)) return true;
   if (uid === undefined) return false;
   const job = findJob(state, jobId);
@@ -90,6 +108,7 @@ export function applyDropLeftovers(state: State, body: ByteReader): void {
     cold.del(key);
     if ("block" in leftovers) scrubBlock(state, coldKeys.definitionBlock(leftovers.block));
     else if (sequences === undefined || mustWait(state, leftovers, clockMs, (jobId) => mayRun(state, jobId))) postpone(state, leftovers);
+    else if (leftovers.isOneRun) expireRun(state, leftovers);
     else {
       if (leftovers.readers === "many") listWaitingRuns(state, { atMs: clockMs, sequences });
       else dropValues(state, sequences);
@@ -100,6 +119,14 @@ export function applyDropLeftovers(state: State, body: ByteReader): void {
       if (next !== 0) listRuns(state, Math.floor(clockMs), { ...leftovers, ordinal: next });
     }
   }
+}
+
+/** `hadResult` also hides the run's output, so even a run without values gets it. */
+function expireRun(state: State, { sequence = 0, atMs }: RunLeftovers): void {
+  dropValues(state, [sequence]);
+  const stored = state.cold.get(coldKeys.about(sequence));
+  const about = stored ? decodeAbout(stored) : { atMs };
+  if (about.hadResult === undefined) state.cold.put(coldKeys.about(sequence), encodeAbout({ ...about, hadResult: false }));
 }
 
 function postpone(state: State, leftovers: RunLeftovers): void {

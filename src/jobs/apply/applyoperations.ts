@@ -13,7 +13,7 @@ import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { isAtLetters, type BackfillSpec, type OperationFields, type OperationRow, type RefusedChange } from "../tables/operations.ts";
-import type { JobRef } from "../command.ts";
+import { UNFINISHED_CANCEL, type JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -21,7 +21,8 @@ import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resume
 import { previewRedrive, putAside, redrive } from "./applyfailures.ts";
 import { unstoppedAttempts } from "./deleted-runs.ts";
 import { cancelLive, makeExecution, origin } from "./executions.ts";
-import { cancelFailed, keepId } from "./final-cancel.ts";
+import { cancelFailed } from "./final-cancel.ts";
+import { keepId } from "./kept-ids.ts";
 import { copiesReached, copyRefusal } from "./operationcopies.ts";
 import { decodeDefinition } from "../definition.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
@@ -242,7 +243,7 @@ class Step {
   /** Deletes a job, and counts the dependents that go with it. */
   private cancelJob(ref: JobRef): Reply {
     const { state, operation, index } = this;
-    const bits = (operation.running === "cancel" ? 1 : 0) | (operation.dependants === "cancel" ? 2 : 0);
+    const bits = (operation.running === "cancel" ? 1 : 0) | (operation.dependants === "cancel" ? 2 : 0) | UNFINISHED_CANCEL;
     const refusal = state.jobs.is(ref.job, ref.generation, ref.revision) ? copyRefusal(state, ref.job, "cancel") : undefined;
     const otherFollowers = (): number => state.links.size - Number(state.links.followerOf(ref.job) !== undefined);
     const before = otherFollowers();
@@ -344,7 +345,8 @@ export function stepsRefusal(
   jobId: string,
   { steps, force, hasLargeValues }: Pick<OperationRow, "steps" | "force" | "hasLargeValues">,
 ): Reply | undefined {
-  if (hasLargeValues === true) return previewRedrive(state, jobId, 0, { steps, force, hasLargeValues, isBulk: true });
+  const isExact = hasLargeValues === true || supports(state, "continuedRuns");
+  if (isExact) return previewRedrive(state, jobId, 0, { steps, force, hasLargeValues, isBulk: true });
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined || ((letter.steps ?? letter.parent) === undefined && steps !== "resume")) return undefined;
   const choice = { steps, force, isBulk: true } as const;

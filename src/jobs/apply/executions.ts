@@ -58,8 +58,11 @@ import { addHook, hookOf, owesOnCancel, unblock, yieldToSiblings } from "../fami
 import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
-import { listLeftovers } from "./applyleftovers.ts";
+import { listLeftovers, listRecurringRun } from "./applyleftovers.ts";
 import { isAtMostOnce } from "../delivery.ts";
+import { giveUpPlace, keepPlace } from "./places-in-order.ts";
+import { handOverRun } from "./continued-runs.ts";
+import { decideId, settleId } from "./kept-ids.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -163,6 +166,7 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
   if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${error}`);
   detach(state, slot);
   if (error !== "") noteAttemptError(state, slot, error);
+  keepPlace(state, slot);
   queue(state, slot, Math.max(atMs, state.clockMs));
   event(state, eventCode["execution.retrying"], slot, 0);
   cancelIfDeletedCopy(state, slot);
@@ -186,13 +190,16 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, skipsPause(state, slot, notBeforeMs) ? usualMs : Math.max(usualMs, notBeforeMs));
+  if ((state.live.timerAtMs[slot] as number) > state.clockMs) giveUpPlace(state, slot);
   event(state, eventCode["execution.retrying"], slot, 0);
   cancelIfDeletedCopy(state, slot);
 }
 
-/** The attempt asked to continue at `atMs`. */
-export function suspendExecution(state: State, slot: number, atMs: number, isSleep: boolean): void {
+/** The attempt asked to continue at `atMs`. With `isCounted`, that is for a retry which one of its steps has used up. */
+export function suspendExecution(state: State, slot: number, atMs: number, isSleep: boolean, isCounted = false): void {
   detach(state, slot);
+  if (isCounted) keepPlace(state, slot);
+  else giveUpPlace(state, slot);
   queue(state, slot, atMs, isSleep);
   event(state, eventCode[isSleep ? "execution.sleeping" : "execution.retrying"], slot, 0);
 }
@@ -263,6 +270,7 @@ export function endExecution(
   if (how === ending.failed && owesOnCancel(state, slot)) [how, note] = [ending.cancelled, `cancelled; ${note}`];
   if (live.kindOf(slot) !== runKind.plain && !isFailure(how)) note = finalNote(state, slot, note, how === ending.completed);
   const [hook, log] = [hookOf(state, slot, how, note), logOf(state, slot)];
+  decideId(state, slot, how, hook !== undefined);
   startInterval(state, job, 1);
   const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
   const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
@@ -285,11 +293,13 @@ export function endExecution(
   const keptEnding = how === ending.cancelled && isExtraRun(state, slot) ? jobs.lastEnding(job) : undefined;
   appendRecord(state, job, isFinishing ? jobId : leaving?.jobId);
   if (keptEnding !== undefined) jobs.setLastEnding(job, keptEnding);
+  listRecurringRun(state, job);
   const { ordinal, sequence } = record;
   const isOnlyRun = record.previous === 0 && record.origin === origin.scheduled && !jobs.has(job, jobFlags.revived | jobFlags.deleted);
   const span = jobs.has(job, jobFlags.followed) ? spanOf(state, job, sequence) : unnumbered;
   if (state.links.spans.size > 0) state.links.spans.delete(sequence);
   if (!isSuperseded || isLastRun(state, job)) noteExecution(state, job, leaving);
+  handOverRun(state, slot, how, log?.extras?.firstRun);
   const hasDetails = state.links.keptOf === sequence || live.kindOf(slot) !== runKind.plain;
   if (live.kindOf(slot) !== runKind.plain) closeLog(state, slot);
   if (!isSuperseded && state.ties.has(job, "parent") && record.origin !== origin.trigger) reportChildRun(state, job, log?.root);
@@ -320,6 +330,7 @@ function freeSlot(state: State, slot: number, job: number): void {
   state.timers.disarm(state.itemOfLive(slot));
   state.unlinkLive(slot);
   state.targetWaits.drop(slot);
+  giveUpPlace(state, slot);
   live.bySequence.remove(slot);
   const version = live.version[slot] as number;
   live.setState(slot, liveState.none);
@@ -531,6 +542,7 @@ function freeJob(state: State, job: number, definition: Definition): void {
   }
   if (jobs.has(job, jobFlags.deleted)) completeEnded(state, job, definition, newest);
   if (jobs.has(job, jobFlags.deleted)) forgetDeleted(state, jobId, job);
+  settleId(state, job, definition);
   state.timers.disarm(job);
   releasePolicies(state, job);
   freeNumber(state, job, jobId);

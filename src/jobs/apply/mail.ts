@@ -9,6 +9,7 @@ import type { Mailbox, Mailboxes } from "../tables/mailboxes.ts";
 import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
 import { waitsOf } from "../waits.ts";
 import { endWait } from "./waits.ts";
+import { supports } from "../../base/state-versions.ts";
 
 const NAMED_MAX = 5;
 
@@ -59,14 +60,17 @@ export function unreadNote(topics: readonly string[]): string | undefined {
   return `${count} never read: ${names.slice(0, NAMED_MAX).join(", ")}${names.length > NAMED_MAX ? ", ..." : ""}`;
 }
 
-/** Takes the mailbox from a run's log, for a run that starts over. It keeps only the signals that weren't read. */
-export function salvageMailbox({ mailboxes, steps }: State, sequence: number): string | undefined {
+/** Takes the mailbox from a run's log, for a run that starts over. It keeps the signals that weren't read, and the newest ids. */
+export function salvageMailbox(state: State, sequence: number): string | undefined {
+  const { mailboxes, steps } = state;
   const log = steps.find(sequence);
   if (log?.extras?.mailbox === undefined) return undefined;
   const mailbox = mailboxes.find(log.extras.mailbox);
   putBack(mailboxes, mailbox, steps.stepsFrom(log, log.extras.told ?? 0));
   const bytes = mailbox.unread.reduce((sum, signal) => sum + signal.bytes, 0);
-  mailboxes.write({ ...mailbox, count: mailbox.unread.length, bytes, ids: mailbox.unread.flatMap(({ id }) => id ?? []) });
+  const known = supports(state, "signalsOfKeys") ? mailbox.ids.slice(-limits.signalsMax) : [];
+  const ids = [...mailbox.unread.flatMap(({ id }) => (id === undefined || known.includes(id) ? [] : id)), ...known];
+  mailboxes.write({ ...mailbox, count: mailbox.unread.length, bytes, ids });
   steps.write(sequence, { ...log, extras: { ...log.extras, mailbox: undefined } });
   return mailbox.key;
 }

@@ -12,6 +12,7 @@ import type { ClassSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
 import { parseClass } from "../../definition/stored.ts";
+import { undecidedProblem } from "./kept-ids.ts";
 
 export type NewRow = {
   readonly idHash: number;
@@ -30,9 +31,13 @@ export type NewRow = {
  */
 export function isTaken(state: State, found: number, jobId: string): Reply | undefined {
   const isInTable = found !== 0 && state.jobs.pool.has(found);
-  if (isInTable) return refused("exists", `job ${jobId} exists; update it with PUT or choose another job_id`);
+  const exists = `job ${jobId} exists; update it with PUT or choose another job_id`;
+  if (isInTable) return undecidedProblem(state, found, jobId) ?? refused("exists", exists);
   const ended = findEnded(state, jobId);
-  if (ended?.keepsId === true) return refused("exists", `job ${jobId} was cancelled permanently; to free its id, delete it again`);
+  if (ended?.keepsId === true) {
+    const how = supports(state, "begunJobsKeepIds") ? "was cancelled, but keeps its id; to free it" : "was cancelled permanently; to free its id";
+    return undecidedProblem(state, 0, jobId) ?? refused("exists", `job ${jobId} ${how}, delete it again`);
+  }
   if (!ended || ended.status === "cancelled") return undefined;
   if (state.version < 3) return refused("exists", `job ${jobId} has run and ended; DELETE it before its id is used again`);
   const way = "choose another job_id, or delete the job to free its id. It then shows as cancelled, but its runs stay in the history";

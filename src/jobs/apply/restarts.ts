@@ -1,4 +1,4 @@
-// Keeps `set` and `trigger` from repeating what a one-off workflow has done, unless they restart it (H39f).
+// Keeps `set`, `trigger` and a new time from repeating what a one-off workflow has done, unless they restart it (H39f).
 
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -42,8 +42,20 @@ export function triggerRefusal(state: State, job: number): Reply | undefined {
   return hasBegun ? restartProblem(state, job, definitionOf(state, job).jobId) : undefined;
 }
 
-/** An update isn't refused, because released programs may rely on it. */
+/** Refuses an update that would add a run beside one whose work it repeats. */
+export function rescheduleProblem(state: State, job: number, jobId: string): Reply | undefined {
+  const repeats = supports(state, "continuedRuns") ? rescheduleRepeats(state, job, jobId) : undefined;
+  if (repeats === undefined) return undefined;
+  const message = `${repeats}; wake, signal or redrive it to go on, or use restart to run every step again`;
+  return { kind: "refused", code: "conflict", message, field: "schedule_time" };
+}
+
+/** Before state version 8, such an update goes ahead. */
 export function rescheduleWarning(state: State, job: number, jobId: string): string | undefined {
+  return supports(state, "continuedRuns") ? undefined : rescheduleRepeats(state, job, jobId);
+}
+
+function rescheduleRepeats(state: State, job: number, jobId: string): string | undefined {
   if (!supports(state, "families") || !state.jobs.has(job, jobFlags.oneShot)) return undefined;
   const hasSteps = restartProblem(state, job, jobId) !== undefined || triggerRepeats(state, job) === "steps";
   if (!hasSteps && !state.ties.has(job, "parent")) return undefined;

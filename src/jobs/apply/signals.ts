@@ -65,9 +65,14 @@ function recipientOf(state: State, job: number, { jobId, sequence }: SignalOrder
   if (slot !== 0) return isUnwanted(state, slot) ? refused("conflict", `the run of ${jobId} is being cancelled`) : { slot };
   if (sequence === undefined && job !== 0 && hasRunAhead(state, job)) return { job };
   const letter = findDeadLetter(state, jobId);
-  const isMeant = (own: number): boolean => sequence === undefined || own === sequence || state.steps.find(own)?.root === sequence;
+  const isMeant = (own: number): boolean => sequence === undefined || own === sequence || isKnownAs(state.steps.find(own), sequence);
   if (letter !== undefined && letter.sequence !== 0 && isMeant(letter.sequence)) return { letter };
   return refused("conflict", `${sequence === undefined ? jobId : "the run"} has finished or was cancelled, so it takes no signal`);
+}
+
+/** The two differ if the run was resumed before state version 8. */
+function isKnownAs(log: StepLog | undefined, sequence: number): boolean {
+  return log?.root === sequence || log?.extras?.firstRun === sequence;
 }
 
 /** A paused job has no due time, and stays in the table even after its run has ended. */
@@ -86,7 +91,7 @@ function runOf(state: State, job: number, sequence: number | undefined): number 
   if (own !== 0) return live.job[own] === job ? own : 0;
   let slot = job && (jobs.liveHead[job] as number);
   for (let left: number = limits.repeatCheckRunsMax; slot !== 0 && left > 0; slot = live.nextOfJob[slot] as number, left--) {
-    if (sequence === undefined ? !live.isReplaced(slot) : logOf(state, slot)?.root === sequence) return slot;
+    if (sequence === undefined ? !live.isReplaced(slot) : isKnownAs(logOf(state, slot), sequence)) return slot;
   }
   return 0;
 }

@@ -1,6 +1,7 @@
 // Applies a batch with `if_exists=replace` (H28). Each job is looked up by id here, so concurrent requests can't make each other stale.
 // - With `keep_unfinished`, only a finished job is replaced (H38).
 // - A one-off job has at most one run still to start. A replacement moves that run and gives it the new payload.
+// - A set for the very time that has already run only stores its definition (H28m).
 // - Replacing one recurring job with another is an ordinary update: runs that were already due keep their definition (H12).
 
 import { supports } from "../../base/state-versions.ts";
@@ -32,7 +33,7 @@ import {
   tooFewRuns,
   type JobToAdd,
 } from "./applychanges.ts";
-import { cancelLive, dropVersion, origin } from "./executions.ts";
+import { cancelLive, dropVersion, ending, origin } from "./executions.ts";
 import { identityProblem, typeProblem } from "./newjob.ts";
 import { revive } from "./revive.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
@@ -46,6 +47,8 @@ import { managerText, splitScheduleSet } from "../../definition/managers.ts";
 import { keptLabels, withLabels } from "../families/inheritance.ts";
 import { limits } from "../../limits.ts";
 import { forgetTarget } from "./target-waits.ts";
+import { hasSteps, isBeingCancelled } from "./kept-ids.ts";
+import { liveState } from "../tables/livetable.ts";
 
 /** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */
 export type UpsertTarget = {
@@ -60,6 +63,7 @@ type Request = {
   readonly spec: SpecSettings;
   readonly atLatestMs: number;
   readonly mode: CreateMode | undefined;
+  readonly hasFixedTime: boolean;
 };
 type Outcome = Omit<ExistingJob, "at"> | Reply | undefined;
 
@@ -97,7 +101,7 @@ function requestAt(bulk: Bulk, at: number): Request {
   const classText = bulk.classes[bulk.class(at)] as string;
   const fields = { specJson: bulk.specJson(at), scheduleText, classText, oneShot: spec.schedule.kind === "at", paused: spec.paused };
   const added = { jobId: bulk.jobId(at), nextDueMs: bulk.dueMs(at), fields, runsMax };
-  return { added, spec, atLatestMs: bulk.mode?.atLatestMs ?? Number.POSITIVE_INFINITY, mode: bulk.mode };
+  return { added, spec, atLatestMs: bulk.mode?.atLatestMs ?? Number.POSITIVE_INFINITY, mode: bulk.mode, hasFixedTime: bulk.hasFixedTime(at) };
 }
 
 /**
@@ -120,7 +124,7 @@ export function findTarget(state: State, jobId: string, wanted: SpecSettings): U
 /** Whether `keep_unfinished` leaves the job as it is. A dead letter with steps counts as unfinished, or a new run would repeat them. */
 export function isKept(state: State, { job, definition, spec: { schedule }, lastAtMs }: UpsertTarget, mode?: CreateMode): boolean {
   const { jobs } = state;
-  if (mode?.ifExists !== "keep_unfinished" || jobs.has(job, jobFlags.deleted)) return false;
+  if (mode?.ifExists !== "keep_unfinished" || jobs.has(job, jobFlags.deleted) || isBeingCancelled(state, job)) return false;
   // A job can stay in the table after its run, for its dependents or because it was paused.
   const hasRun = jobs.has(job, jobFlags.held) || (schedule.kind === "at" && schedule.atMs <= lastAtMs && jobs.dueAtMs[job] === 0);
   const isUnfinished = job !== 0 && (!hasRun || jobs.liveCount[job] !== 0);
@@ -180,10 +184,12 @@ function upsert(state: State, asked: Request, index: number): Outcome {
   if (begun !== undefined) return begun;
   const { jobs } = state;
   const wasDeleted = jobs.has(target.job, jobFlags.deleted);
+  const hasRun = !wasDeleted && !isRestart && !isUnique && hasRunAtItsTime(state, target, request);
   const hasPast = request.spec.paused || !request.added.fields.oneShot;
   const before = target.job === 0 ? withEarlierBody(target.definition, target.ended as Ended, hasPast) : target.definition;
   const job = target.job === 0 ? revive(state, target.ended as Ended, request.added.fields.classText) : target.job;
   if (wasDeleted || target.job === 0) jobs.mark(job, jobFlags.paused, request.spec.paused);
+  if (hasRun) return keepOutcome(state, { ...target, job, definition: before }, request);
   const definition = wasDeleted ? { ...undelete(state, target, index), specJson: request.added.fields.specJson } : before;
   const replace = request.added.fields.oneShot ? replaceWithOneOff : replaceWithRecurring;
   const ordinal = jobs.history(job);
@@ -193,6 +199,26 @@ function upsert(state: State, asked: Request, index: number): Outcome {
   const isNew = wasDeleted || isUnique;
   state.replaced += Number(!isNew);
   return { status: isNew ? "submitted" : "replaced", afterMs, ordinal };
+}
+
+/** A run that waits for an attempt and has stored nothing is still to come. One that was replaced never counted. */
+function hasRunAtItsTime(state: State, { job, spec: old, lastAtMs }: UpsertTarget, { spec: { schedule }, hasFixedTime }: Request): boolean {
+  const { jobs, live } = state;
+  if (!hasFixedTime || !supports(state, "setsOfPastRuns") || old.schedule.kind !== "at") return false;
+  if (schedule.kind !== "at" || schedule.atMs !== lastAtMs || lastAtMs === 0) return false;
+  const slot = jobs.liveHead[job] as number;
+  if (slot === 0) return job === 0 || jobs.lastEnding(job) !== ending.cancelled;
+  return !live.isReplaced(slot) && (live.state[slot] === liveState.running || hasSteps(state, slot));
+}
+
+/** The receipt leads to the run that the job has had. */
+function keepOutcome(state: State, { job, definition, lastAtMs }: UpsertTarget, request: Request): Outcome {
+  const { jobs } = state;
+  const isPaused = jobs.has(job, jobFlags.paused);
+  const past = isPaused ? definition.past : withoutChanges(definition, jobs.revision[job] as number);
+  redefine(state, job, { ...amended(request, lastAtMs, isPaused), nextDueMs: 0 }, jobs.dueAtMs[job] !== 0, { ...definition, past });
+  state.replaced++;
+  return { status: "replaced", afterMs: lastAtMs - 1, ordinal: 0 };
 }
 
 function keep(state: State): Outcome {
@@ -256,6 +282,7 @@ function undelete(state: State, { job, definition }: UpsertTarget, index: number
   forgetEnded(state, definition.jobId);
   forgetDeleted(state, definition.jobId, job);
   unblock(state, job);
+  if (state.ties.has(job, "isIdUndecided")) state.ties.change(job, { isIdUndecided: undefined });
   jobs.mark(job, jobFlags.deleted, false);
   // Mark the job as one-shot so that its old schedule counts as over, just as when a finished job is revived.
   jobs.mark(job, jobFlags.oneShot, true);

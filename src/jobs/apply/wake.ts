@@ -1,4 +1,5 @@
 // Ends a wait early: a retry's backoff, a sleep, or a one-off job's delay (H33). Waking only moves a time, and never adds a run.
+// A job that an ancestor's failure holds is only released, and never in bulk (H41).
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
@@ -20,6 +21,7 @@ import { endTimers, setWaits } from "./waits.ts";
 
 import { isSameJob, redefine } from "./applychanges.ts";
 import { openLog } from "./steplife.ts";
+import { releaseHeld } from "../families/holds.ts";
 
 const NAMED_MAX = 10;
 
@@ -39,11 +41,15 @@ export function applyWake(state: State, body: ByteReader, index: number): Reply 
     if (live.state[slot] !== liveState.retrying) return refused("conflict", "the run isn't sleeping or waiting to retry");
   }
   const name = body.left > 0 ? body.string() : undefined;
+  const job = live.job[slot] as number;
+  const woken = { kind: "done", status: "woken", jobId: definitionOf(state, job).jobId, sequence, index } as const;
+  if (name === undefined && releaseHeld(state, job)) return woken;
   const isDue = (live.timerAtMs[slot] as number) <= state.clockMs;
   const problem = isDue && name === undefined ? undefined : wakeProblem(state, slot, name);
   if (problem !== undefined) return { kind: "refused", code: "conflict", message: `the run ${problem}`, field: "wait" };
   if (!isDue || name !== undefined) wakeRun(state, slot, name);
-  return { kind: "done", status: "woken", jobId: definitionOf(state, live.job[slot] as number).jobId, sequence, index };
+  releaseHeld(state, job);
+  return woken;
 }
 
 export function applyWakeJob(state: State, body: ByteReader, index: number): Reply {
@@ -53,6 +59,7 @@ export function applyWakeJob(state: State, body: ByteReader, index: number): Rep
   if (!isSameJob(state, jobId, ref)) return stale;
   const { job } = ref;
   if (job === 0) return refused("not_found", "no such job");
+  if (releaseHeld(state, job)) return { kind: "done", status: "woken", jobId, sequence: undefined, index };
   if (!canWake(state, job)) return refused("conflict", `${jobId} ${delayObstacle(state, job)}`);
   const waits = [...waitsOf(state, job)].filter(([, kind]) => only === "" || kind === only);
   if (waits.length === 0) return refused("conflict", `${jobId} isn't ${only}, so it wasn't woken`);
@@ -62,6 +69,7 @@ export function applyWakeJob(state: State, body: ByteReader, index: number): Rep
 
 /** A view passes `nowMs`, because the state's clock stands still between log entries. */
 export function canWake(state: State, job: number, nowMs = state.clockMs): boolean {
+  if (state.ties.has(job, "heldBy")) return true;
   return supports(state, "wakeAnyWait") && waitsOf(state, job, nowMs).next().done === false;
 }
 

@@ -2,7 +2,6 @@
 // crash a replica (H16.4).
 
 import { utf8Bytes } from "../../base/bytes.ts";
-import { parseExecutionId } from "../../base/token.ts";
 import { orElse } from "../../base/values.ts";
 import { stepLabel, stepNameProblem, stepSizeProblem, type Snooze, type StepRecord, type StepWrite } from "../../definition/steps.ts";
 import { IO_OUTSIDE_STEPS, waitLabel, type WaitRequest, type WorkflowNews } from "../../definition/workflows.ts";
@@ -27,6 +26,7 @@ import { hasWorkBelow, wakeRested } from "../families/activity.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { findChild } from "../families/relatives.ts";
 import { isAtMostOnce } from "../delivery.ts";
+import { currentSequence } from "./continued-runs.ts";
 
 /** Makes the run of a job a workflow, as its handler begins its first step or sleep. */
 export function promote(state: State, slot: number, write: StepWrite): WorkflowNews {
@@ -179,7 +179,9 @@ function addWait(state: State, slot: number, log: StepLog, request: WaitRequest,
   const problem = kind === "retry" ? countRetry(state, slot, log) : kind === "signal" ? topicProblem(log, topics) : undefined;
   if (problem !== undefined) return problem;
   const backoff = kind === "retry" && { tries, isUnknown: isUnknown || undefined, error: value.slice(0, limits.errorTextMaxBytes) };
-  const wait = { ...own, ...backoff, ...(kind === "signal" && { topics }) };
+  const triesBefore = waitsOf(log).find((each) => each.kind === kind && each.name === name)?.tries ?? 0;
+  const isCounted = kind === "retry" && tries > triesBefore && supports(state, "orderedBackoffs");
+  const wait = { ...own, ...backoff, ...(isCounted && { isCounted }), ...(kind === "signal" && { topics }) };
   setWaits(log, [...waitsOf(log).filter((each) => each.kind !== kind || each.name !== name), wait]);
   if (kind === "signal") readEarlySignal(state, log, wait, request.untilMs);
   return undefined;
@@ -228,7 +230,7 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   else if (live.attempt[slot] !== 1) cold.del(coldKeys.note(sequence));
   if (error !== undefined) state.events.attemptErrors.add(live.token[slot] as number, error);
   else if (!isDue) uncacheDefinition(state, live.job[slot] as number);
-  suspendExecution(state, slot, wakeAtMs, backoff === undefined);
+  suspendExecution(state, slot, wakeAtMs, backoff === undefined, timed.some(({ isCounted }) => isCounted));
   wakeRested(state, state.ties.of(live.job[slot] as number).parent?.root);
 }
 
@@ -242,7 +244,7 @@ function textWithin(text: unknown, maxChars: number): string | undefined {
  */
 export function failStray(state: State, { sequence, token }: StepWrite, { name: id, value: ticket }: StepRecord): void {
   const { live } = state;
-  const slot = live.find(parseExecutionId(state.idSpace, id) ?? 0);
+  const slot = live.find(currentSequence(state, id));
   if (slot === 0 || !isWorkflow(state, slot)) return;
   const isOwn = state.occupies(slot)
     ? live.sequence[slot] === sequence && live.token[slot] === token

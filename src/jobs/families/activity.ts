@@ -1,4 +1,4 @@
-// Tells whether a workflow's descendants are at work, and wakes a run that waits until none is (H39g). One that sleeps or waits for a signal
+// Tells whether a workflow's descendants are at work, and wakes a run or hook that waits until none is (H39g). One that sleeps or waits for a signal
 // may do so for a year, so it holds nothing back.
 
 import { supports } from "../../base/state-versions.ts";
@@ -16,7 +16,8 @@ export function isAtWork(state: State, family: Family | undefined): boolean {
   return family.children.some((job) => hasActiveRun(state, job)) || family.branches.some((root) => isAtWork(state, state.families.find(root)));
 }
 
-function hasActiveRun({ jobs, live, clockMs }: State, job: number): boolean {
+function hasActiveRun({ jobs, live, ties, clockMs }: State, job: number): boolean {
+  if (ties.has(job, "heldBy")) return false;
   for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) {
     if (live.state[slot] !== liveState.sleeping || (live.timerAtMs[slot] as number) <= clockMs) return true;
   }
@@ -32,7 +33,9 @@ export function hasWorkBelow(state: State, log: StepLog): boolean {
 /** Called when a child of the family `root` has gone to sleep or ended. */
 export function wakeRested(state: State, root: number | undefined): void {
   if (root === undefined || !supports(state, "oneSetOfRules")) return;
-  for (const { sequence, job } of ancestorsFrom(state, root)) {
+  for (const { root: own, sequence, job } of ancestorsFrom(state, root)) {
+    const hooks = state.hooks.count === 0 ? undefined : state.families.find(own)?.holding?.hooks;
+    if (hooks?.some((hook) => state.ties.has(hook, "awaitedRoot"))) state.families.setUnattended(own, true);
     const log = job === 0 ? undefined : state.steps.find(sequence);
     if (log?.extras?.awaitsRest === true && !hasWorkBelow(state, log)) makeDue(state, state.live.find(sequence));
   }

@@ -22,6 +22,7 @@ import { enlargedBytes } from "../results.ts";
 import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
 import { wakeRested } from "./activity.ts";
+import { awaitRest, endHook } from "./holds.ts";
 
 const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results`;
 
@@ -52,14 +53,15 @@ export function reportChildRun(state: State, job: number, ownRoot = 0): void {
 export function reportChild(state: State, job: number, { status, ...details }: Omit<CallOutcome, "job_id">, below?: Family): void {
   const { ties, families } = state;
   const { root, name } = ties.of(job).parent as ParentLink;
-  ties.change(job, { parent: undefined, deadlineMs: undefined });
+  ties.change(job, { parent: undefined, deadlineMs: undefined, heldBy: undefined });
   const family = families.find(root) as Family;
   const omission = takesResult(state, family, details.result) ? undefined : { result: undefined, result_omitted: beyondChildren(state) };
   const outcome = JSON.stringify({ status, job_id: childId(state, root, name), ...details, ...omission } satisfies CallOutcome);
   const isWanted = status === "completed" && (family.sequence !== 0 || family.hook !== undefined);
   if (below !== undefined && callWait(state, family, name) !== undefined) families.write({ ...below, report: { name, outcome } });
   else if (!endCall(state, family, name, outcome) && isWanted) families.addLate(family, name, outcome);
-  if (status === "completed" && family.stopping?.hooks.length) families.addLate(family, name, outcome);
+  const hasWaitingHook = family.stopping?.hooks.length || family.holding?.hooks.some((hook) => ties.has(hook, "awaitedRoot"));
+  if (status === "completed" && hasWaitingHook) families.addLate(family, name, outcome);
   families.changeMembers(family, (own) => {
     own.children = own.children.filter((each) => each !== job);
     own.doomed &&= own.doomed.filter((each) => each !== job);
@@ -107,12 +109,13 @@ export function endCall(state: State, family: Family, name: string, outcome: str
 /** Called when a job with a tie leaves the table. */
 export function untie(state: State, job: number): void {
   const { ties, jobs } = state;
-  const { parent, mailbox } = ties.of(job);
+  const { parent, mailbox, heldRoot } = ties.of(job);
   const last = endings[jobs.lastEnding(job)];
   const status = jobs.has(job, jobFlags.deleted) || last === undefined || last === "completed" ? "cancelled" : last;
   if (parent !== undefined) reportChild(state, job, { status, error: `${status} before it ran` });
   if (mailbox !== undefined) state.mailboxes.drop(mailbox);
-  if (ties.has(job)) ties.change(job, { mailbox: undefined, awaitedRoot: undefined });
+  ties.drop(job);
+  if (heldRoot !== undefined) endHook(state, heldRoot, job);
 }
 
 /** Called when a workflow has ended. If its descendants are cancelled with it, its hook starts only once they have ended. */
@@ -120,6 +123,8 @@ export function awaitDescendants(state: State, { root, extras }: StepLog, hook: 
   const { families, ties } = state;
   if (extras?.stopsOnFailure === true) stopDescendants(state, root, hook);
   const family = families.find(root);
+  const isDeadLetter = family !== undefined && family.sequence !== 0 && extras?.stopsOnFailure !== true;
+  if (hook !== undefined && isDeadLetter && supports(state, "heldDescendants")) return awaitRest(state, family, hook);
   if (hook === undefined || family?.sequence !== 0 || !hasDescendants(family)) return;
   families.write({ ...family, hook });
   ties.change(hook, { awaitedRoot: root });

@@ -16,6 +16,7 @@ import { cancelLive, dropVersion } from "../apply/executions.ts";
 import { rearm } from "../apply/holding.ts";
 import { ancestorsFrom } from "./relatives.ts";
 import { finishStopping } from "./stops.ts";
+import { attendHolding } from "./holds.ts";
 
 /** What the leader has found: children past their deadline, and the roots of unattended families. */
 export type Tending = { readonly jobs: readonly number[]; readonly roots: readonly number[] };
@@ -38,7 +39,10 @@ export function applyTend(state: State, body: ByteReader): void {
     for (const job of batch) if (ties.of(job).parent?.root === root) cancelChild(state, job);
     left -= 1 + batch.length + family.branches.length;
     const after = families.find(root);
-    if (after !== undefined && !after.doomed?.length) settleFamily(state, after);
+    if (after === undefined || after.doomed?.length) continue;
+    settleFamily(state, after);
+    const held = after.holding && families.find(root);
+    if (held !== undefined) left -= attendHolding(state, held, Math.max(1, left), (hook) => releaseHook(state, held, hook));
   }
 }
 
@@ -48,7 +52,7 @@ function settleFamily(state: State, family: Family): void {
   families.write({ ...family, doomed: undefined });
   for (const root of family.doomed === undefined ? [] : family.branches) families.doom(families.find(root) as Family);
   if (hasDescendants(family)) return;
-  for (const hook of [...(family.stopping?.hooks ?? []), family.hook]) {
+  for (const hook of [...(family.stopping?.hooks ?? []), ...(family.holding?.hooks ?? []), family.hook]) {
     if (hook !== undefined && state.ties.of(hook).awaitedRoot === family.root) releaseHook(state, family, hook);
   }
   if (family.stopping !== undefined) finishStopping(state, family);

@@ -19,7 +19,7 @@ export type Family = {
   doomed?: number[] | undefined;
   /** The calls whose child ended while the parent wasn't waiting for it. Each outcome has a row of its own. */
   late: string[];
-  /** The calls whose child has lost a dead letter with steps, and those that the last resume named. Since state version 6. */
+  /** The calls whose child has lost its dead letter, and those that the last resume named. Since state version 6. */
   dropped?: readonly string[] | undefined;
   named?: readonly string[] | undefined;
   /** How the workflow was cancelled. Its own parent hears that once the descendants have ended. Since state version 6. */
@@ -30,6 +30,8 @@ export type Family = {
   hook?: number | undefined;
   /** Set while a stop waits for the descendants, with the jobs of the onFailure hooks that wait too. Since state version 6. */
   stopping?: { readonly hooks: readonly number[] } | undefined;
+  /** Set from a failure until a resume has released the descendants, with the unfinished onFailure hooks. Since state version 8. */
+  holding?: { readonly hooks: readonly number[] } | undefined;
 };
 
 /** `runs` are the last ones whose calls were denied for this reason. */
@@ -79,7 +81,7 @@ export class FamilyTable {
     });
   }
 
-  /** Called when a child's dead letter with steps goes, for whatever reason. */
+  /** Called when a child's dead letter goes, for whatever reason. */
   noteDropped(root: number, name: string): void {
     const family = this.find(root);
     if (family !== undefined && !family.dropped?.includes(name)) this.write({ ...family, dropped: [...(family.dropped ?? []), name] });
@@ -88,7 +90,7 @@ export class FamilyTable {
   /** Called when the step log is dropped. */
   close(root: number): void {
     const family = { ...required(this.find(root)), sequence: 0 };
-    if (hasDescendants(family) || family.stopping !== undefined) this.doom(family);
+    if (hasDescendants(family) || (family.stopping ?? family.holding) !== undefined) this.doom(family);
     else this.drop(family);
   }
 

@@ -51,7 +51,7 @@ export function hookOf(state: State, slot: number, ending: number, error: string
   const log = logOf(state, slot);
   const payload: HookPayload = {
     job_id: definition.jobId,
-    execution_id: executionId(state.idSpace, sequence),
+    execution_id: executionId(state.idSpace, log?.extras?.firstRun ?? sequence),
     status: endings[ending] as HookPayload["status"],
     error,
     one_off: spec.schedule.kind === "at" || state.jobs.has(job, jobFlags.oneShot),

@@ -1,7 +1,7 @@
 // Judges whether a dead letter's work may have been undone: by the job itself, an ancestor or a hook (H39f, H44). Redrives, lists and
-// explanations all use this judgment. The reasons of state version 5 refuse any redrive. Newer ones refuse it in bulk, and warn by id.
+// explanations all use this judgment. Every reason refuses a redrive without force. Before state version 8, most only warn by id.
 
-import { hookedJobId } from "../../base/abilities.ts";
+import { hookedJobId, hookId } from "../../base/abilities.ts";
 import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
@@ -33,7 +33,7 @@ import {
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
   readonly reason?: string | undefined;
-  /** Whether even a redrive by id needs force. */
+  /** Whether a redrive by id needs force even before state version 8. */
   readonly needsForce: boolean;
   /** The step or call that failed the run, if resuming would only throw its stored error again. */
   readonly finalFailure?: string | undefined;
@@ -50,7 +50,7 @@ export type RedriveJudgment = {
 type FailedRun = { readonly log: StepLog; readonly stored: readonly LoggedStep[]; readonly retried: readonly LoggedStep[] };
 
 /** Without a choice, it judges a plain resume. */
-export function judgeRedrive(state: State, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
+export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): RedriveJudgment {
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
   const refusal = isLeftBehind
@@ -58,7 +58,8 @@ export function judgeRedrive(state: State, letter: DeadLetterRow, choice: Redriv
     : ownReason(letter, (choice.hasLargeValues === true || supports(state, "oneSizeLimit")) && !isChildTooLarge(state, letter));
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
-  const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent));
+  const hooked = choice.steps === "fresh" ? undefined : plainHookReason(state, jobId, letter);
+  const reason = refusal ?? (letter.parent && ancestorReason(state, letter.parent)) ?? hooked;
   if (letter.steps?.isWorkflow !== true) return { reason, needsForce };
   const { lost, cancelled, forced, redriven, isStuck } = judgeDescendants(state, letter, retry);
   if (choice.steps === "fresh") return { reason, needsForce, redriven };
@@ -72,8 +73,8 @@ export function judgeRedrive(state: State, letter: DeadLetterRow, choice: Redriv
 }
 
 /** The choice, with the calls that its force starts over. */
-export function withRepeatedCalls(state: State, letter: DeadLetterRow, choice: RedriveChoice): RedriveChoice {
-  const { repeated = [] } = judgeRedrive(state, letter, choice);
+export function withRepeatedCalls(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): RedriveChoice {
+  const { repeated = [] } = judgeRedrive(state, jobId, letter, choice);
   return repeated.length === 0 ? choice : { ...choice, retry: [...(choice.retry ?? []), ...repeated] };
 }
 
@@ -95,6 +96,13 @@ function ownReason({ steps, error }: DeadLetterRow, getsRoom = false): string | 
   // No `catch` sees that a value is too large, so nothing has compensated for it.
   if (getsRoom && needsLargeValues(error)) return undefined;
   return steps.failed === undefined && steps.count > 0 ? "its error came from outside a step" : undefined;
+}
+
+/** A service that has refunded would take the same key for the charge that it has already made. A run with steps must choose anyway. */
+function plainHookReason(state: State, jobId: string, { steps, sequence }: DeadLetterRow): string | undefined {
+  if (steps?.isWorkflow === true || (steps?.count ?? 0) > 0 || !supports(state, "continuedRuns")) return undefined;
+  const id = hookId(jobId, "onFailure", sequence);
+  return findJob(state, id) !== 0 || findEnded(state, id) !== undefined ? "it has an onFailure hook" : undefined;
 }
 
 /** Whether the parent has failed too, and would retry this call when it resumes. */
@@ -163,7 +171,7 @@ function judgeDescendants(
   for (const name of calls) {
     const child = findChild(state, family.root, name);
     const below = child.letter && judgeDescendants(state, child.letter, [], budget);
-    const own = child.letter && ownReason(child.letter);
+    const own = child.letter && (ownReason(child.letter) ?? plainHookReason(state, child.jobId, child.letter));
     found.forced ??= own ? `its descendant ${child.jobId} has to be resumed first, with force: ${own}` : below?.forced;
     found.redriven ??= child.job !== 0 || family.late.includes(name) ? child.jobId : below?.redriven;
     if (named.includes(name)) continue;
@@ -181,18 +189,35 @@ export function workflowRedriveProblem(state: State, jobId: string, letter: Dead
     const message = `${jobId} is a workflow; say whether to resume or to start fresh`;
     return { kind: "refused", code: "conflict", message, field: "steps" };
   }
-  const { reason, needsForce, lost = [], finalFailure, redriven } = judgeRedrive(state, letter, choice);
-  if (reason === undefined || choice.force === true || !(needsForce || choice.isBulk === true)) {
-    if (lost.length > 0) return { kind: "refused", code: "conflict", message: startOverAdvice(jobId, lost), field: "retry" };
-    if (redriven === undefined || choice.force === true || choice.isBulk !== true) return undefined;
-    return { kind: "refused", code: "conflict", message: `${repeatText(redriven)}; resume ${jobId}, or use force`, field: "force" };
+  const judgment = judgeRedrive(state, jobId, letter, choice);
+  const { reason, needsForce, finalFailure } = judgment;
+  const isStrict = supports(state, "continuedRuns");
+  if (reason === undefined || choice.force === true || !(needsForce || choice.isBulk === true || isStrict)) {
+    return repeatProblem(state, jobId, letter, choice, judgment);
   }
   const stored = letter.steps === undefined ? [] : state.steps.stepsOf(required(state.steps.find(letter.sequence)));
   const names = stored.flatMap((step) => (isWork(step.kind) ? `${step.name}${isFailedStep(step) ? " (failed)" : ""}` : []));
   const more = names.length > NAMED_MAX ? `${names.length - NAMED_MAX} others, ` : "";
   const ran = names.length === 0 ? "" : ` It ran ${more}${names.slice(-NAMED_MAX).join(", ")}.`;
-  const advice = finalFailure === undefined || needsForce ? "Check that, and then redrive it with force" : finalText(finalFailure);
-  return { kind: "refused", code: "conflict", message: `${undoneText(jobId, reason)}.${ran} ${advice}`, field: "force" };
+  const isPlain = isStrict && reason === plainHookReason(state, jobId, letter);
+  const other = isPlain ? "To run it under a new idempotency key, start fresh. " : "";
+  const advice = finalFailure === undefined || needsForce ? other + CHECK : finalText(finalFailure);
+  const retry = isStrict && finalFailure !== undefined && !needsForce ? `, unless you retry that step by name. ${CHECK}` : "";
+  return { kind: "refused", code: "conflict", message: `${undoneText(jobId, reason)}.${ran} ${advice}${retry}`, field: "force" };
+}
+
+const CHECK = "Check that, and then redrive it with force";
+
+/** Refuses a redrive that would repeat a descendant's work, could only fail again, or would undo a newer run's work. */
+function repeatProblem(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice, judged: RedriveJudgment): Reply | undefined {
+  const { lost = [], cancelled = [], redriven } = judged;
+  const isStrict = supports(state, "continuedRuns") && choice.force !== true;
+  const stuck = isStrict ? [...lost, ...cancelled] : lost;
+  if (stuck.length > 0) return { kind: "refused", code: "conflict", message: startOverAdvice(jobId, stuck), field: "retry" };
+  const outdated = isStrict ? outdatedHook(state, jobId, letter) : undefined;
+  if (outdated !== undefined) return { kind: "refused", code: "conflict", message: `${outdated}. ${CHECK}`, field: "force" };
+  if (redriven === undefined || choice.force === true || !(choice.isBulk === true || isStrict)) return undefined;
+  return { kind: "refused", code: "conflict", message: `${repeatText(redriven)}; resume ${jobId}, or use force`, field: "force" };
 }
 
 function undoneText(jobId: string, reason: string): string {
@@ -207,10 +232,10 @@ function finalText(name: string): string {
   return `Resuming won't run ${name} again, so the handler gets the error that was stored`;
 }
 
-/** What somebody who redrives the job should know. Whoever forces it has already checked whether it was undone. */
+/** What to know before a redrive, for views. Before state version 8, the reply has it too, in place of a refusal. */
 export function redriveWarning(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): string | undefined {
   if (choice.isByParent === true || !supports(state, "families")) return undefined;
-  const { reason, finalFailure, lost = [], repeated = [], cancelled = [], redriven } = judgeRedrive(state, letter, choice);
+  const { reason, finalFailure, lost = [], repeated = [], cancelled = [], redriven } = judgeRedrive(state, jobId, letter, choice);
   const sentences = [
     reason && choice.force !== true && undoneText(jobId, reason),
     finalFailure && finalText(finalFailure),
@@ -239,10 +264,9 @@ function sizeWarning(state: State, letter: DeadLetterRow, { hasLargeValues }: Re
   return hasLargeValues === true ? undefined : STEP_NEEDS_ROOM;
 }
 
-/** Such a hook is never refused, because it may be a refund. */
-function outdatedHook(state: State, hookId: string, { namespace }: DeadLetterRow): string | undefined {
+function outdatedHook(state: State, ownId: string, { namespace }: DeadLetterRow): string | undefined {
   const { jobs } = state;
-  const jobId = hookedJobId(hookId);
+  const jobId = hookedJobId(ownId);
   if (jobId === undefined) return undefined;
   const job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;

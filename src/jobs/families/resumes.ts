@@ -38,7 +38,7 @@ export function isCancelledCall({ kind, value }: LoggedStep): boolean {
   return kind === "call" && value.startsWith('{"status":"cancelled"');
 }
 
-/** Whether a new child would repeat the work of a failed one. A child that was deleted before it used any step has nothing to lose. */
+/** Whether a new child would repeat the work of a failed one. */
 export function mustStartOver(state: State, family: Family, name: string, namespace: string): boolean {
   if (!supports(state, "families") || family.late.includes(name)) return false;
   const { jobId, job, letter } = findChild(state, family.root, name);

@@ -91,6 +91,8 @@ export const coldKeys = {
   note: (sequence: number): string => `note/${hex(sequence, 12)}`,
   /** How far a live execution has got (checkpoints.ts). */
   checkpoint: (sequence: number): string => `save/${hex(sequence, 12)}`,
+  /** The live redrive that continues a run (continued-runs.ts). */
+  continuation: (sequence: number): string => `redrive/${hex(sequence, 12)}`,
   /** The pod of a running attempt (pods.ts), and the secrets that it started with. */
   pods: "pod/",
   pod: (sequence: number): string => `pod/${hex(sequence, 12)}`,

@@ -81,7 +81,9 @@ export function dropDeadLetter(state: State, jobId: string): void {
   const letter = state.deadLetters === 0 ? undefined : findDeadLetter(state, jobId);
   if (letter === undefined) return;
   if (letter.steps !== undefined) state.steps.drop(letter.sequence);
-  if (letter.steps && letter.parent && supports(state, "families")) state.families.noteDropped(letter.parent.root, letter.parent.name);
+  // A child that starts over loses its steps, and its idempotency key.
+  const isLoss = supports(state, "continuedRuns") || (letter.steps !== undefined && supports(state, "families"));
+  if (letter.parent && isLoss) state.families.noteDropped(letter.parent.root, letter.parent.name);
   state.cold.del(coldKeys.deadLetter(jobId));
   state.deadLetters--;
   state.onDeadLetter?.(jobId, encodeDeadLetter(letter));

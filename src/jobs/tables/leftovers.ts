@@ -35,6 +35,8 @@ export type RunLeftovers = Pick<Stay, "after" | "readers"> & {
   readonly sequence?: number | undefined;
   /** Set if the row holds the definition, whose `keep` begins again when the job returns. */
   readonly uid?: number | undefined;
+  /** It lists only `sequence`, a run of a job that goes on. Since state version 8. */
+  readonly isOneRun?: true;
 };
 
 export type JobLeftovers = RunLeftovers | { readonly atMs: number; readonly block: number };

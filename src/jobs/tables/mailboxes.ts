@@ -14,7 +14,7 @@ export type UnreadSignal = {
   readonly id?: string;
 };
 
-/** `count`, `bytes` and `ids` cover every signal that the run has received. */
+/** `count`, `bytes` and `ids` cover every signal that the run has received. `ids` also has the newest ones of the runs before it. */
 export type Mailbox = {
   readonly key: string;
   readonly namespace: string;

@@ -16,6 +16,7 @@ import {
 import type { WaitRequest } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
+import type { Checkpoint } from "../about.ts";
 
 /** Only a workflow's outcomes have `after`, and only if it is less than their own position. */
 export type LoggedStep = StoredStep & StepTimes & Pick<WaitRequest, "after">;
@@ -44,6 +45,9 @@ export type LogExtras = {
   fault?: StepFault | undefined;
   /** Marks the run if it completes. */
   warning?: string | undefined;
+  /** The run that a redrive continues, and a dead letter's checkpoint. Since state version 8. */
+  firstRun?: number;
+  checkpoint?: Checkpoint;
   // The rest is for workflows (H39).
   isWorkflow?: true;
   /** The run's marks, so that a redrive which is cancelled before its first attempt still gets its hook. */
@@ -83,7 +87,14 @@ export type LogExtras = {
  * has `untilMs` only while it is `blocked`, and is then repeated.
  */
 export type OpenWait = Pick<WaitRequest, "kind" | "name" | "untilMs" | "tries" | "isUnknown" | "topics" | "stops"> &
-  Omit<StepTimes, "endAtMs"> & { readonly after: number; readonly error?: string; readonly deadlineMs?: number; readonly blocked?: string };
+  Omit<StepTimes, "endAtMs"> & {
+    readonly after: number;
+    readonly error?: string;
+    readonly deadlineMs?: number;
+    readonly blocked?: string;
+    /** The backoff has used up one of its step's tries. Since state version 8. */
+    readonly isCounted?: true;
+  };
 
 /**
  * `runs` counts the unfinished runs that are allowed to store steps, and `waiting` counts the runs that are waiting for capacity to do so.

@@ -1,4 +1,5 @@
 // What ties a job to a workflow: its parent, the signals that came before its run, or the descendants that a hook waits for (H40, H41).
+// Also what a cancellation does to its id (H44).
 // Each tie is a cold row. Memory holds one byte per job, so other jobs read nothing, and the deadlines of the children that have one.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
@@ -15,9 +16,18 @@ export type Tie = {
   readonly mailbox?: string | undefined;
   /** Of a hook: the family that must end first. */
   readonly awaitedRoot?: number | undefined;
+  // The rest is since state version 8.
+  /** Of an onFailure hook: the family that is held until it has ended. */
+  readonly heldRoot?: number | undefined;
+  /** Of a descendant: the family whose failure holds it. */
+  readonly heldBy?: number | undefined;
+  /** If the job ends as cancelled, its id stays taken. */
+  readonly keepsId?: true | undefined;
+  /** Of a cancelled job: its id becomes free, unless one of its runs turns out to have done work. */
+  readonly isIdUndecided?: true | undefined;
 };
 
-const BITS = { parent: 1, mailbox: 2, awaitedRoot: 4, deadlineMs: 8 } as const;
+const BITS = { parent: 1, mailbox: 2, awaitedRoot: 4, deadlineMs: 8, heldRoot: 16, heldBy: 32, keepsId: 64, isIdUndecided: 128 } as const;
 const NO_TIE: Tie = {};
 
 export class Ties {
@@ -51,6 +61,12 @@ export class Ties {
     this.remember(job, tie);
     if (this.has(job)) this.cold.put(coldKeys.tie(job), utf8Bytes(JSON.stringify(tie)));
     else this.cold.del(coldKeys.tie(job));
+  }
+
+  drop(job: number): void {
+    if (!this.has(job)) return;
+    this.remember(job, NO_TIE);
+    this.cold.del(coldKeys.tie(job));
   }
 
   restore(job: number, value: Uint8Array): void {

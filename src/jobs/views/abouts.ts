@@ -24,6 +24,7 @@ import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
 import { enlargedBytes } from "../results.ts";
 import { isMarkedAtMostOnce } from "../delivery.ts";
+import { knownSequence } from "../apply/continued-runs.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -116,7 +117,8 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
   const clockMs = news !== undefined ? state.clockMs : undefined;
-  const handler = { steps, lastAttempt, deliverOnce };
+  const known = live.originOf(slot) === REDRIVE ? knownSequence(state, slot) : sequence;
+  const handler = { steps, lastAttempt, deliverOnce, continues: known === sequence ? undefined : executionId(state.idSpace, known) };
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, isPod, takeover, alternative, ...handler });
 }
 

@@ -17,6 +17,7 @@ import { liveState } from "../tables/livetable.ts";
 import { rescheduleWarning, restartProblem } from "../apply/restarts.ts";
 import { deletedRowOf } from "./show.ts";
 import { redriveWarning } from "../families/redrives.ts";
+import { cancellableFailure } from "../apply/final-cancel.ts";
 
 export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;
@@ -44,7 +45,7 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
     resume: jobs.has(job, jobFlags.paused),
     update: isOwn && !isHook,
     cancel_run: newest !== 0 && live.state[newest] !== liveState.cancelling,
-    cancel: isOwn && (!jobs.has(job, jobFlags.followed) || isGroupItem(state, job)),
+    cancel: isOwn ? !jobs.has(job, jobFlags.followed) || isGroupItem(state, job) : cancellableFailure(state, jobId) !== undefined,
   };
   return {
     actions: jobActionNames.filter((name) => offers[name]),

@@ -47,6 +47,8 @@ import { isParked, targetOfRun } from "../target-waits.ts";
 const NODES_NAMED = 3;
 export const ON_HOLD: WaitingFor = { reason: "self", text: "it is on hold until the outbox has sent its remaining rows" };
 
+export const HELD: WaitingFor = { reason: "self", text: "it is held, because an ancestor has failed and has an onFailure hook" };
+
 export const obstacleReason: Readonly<Record<Obstacle, WaitReason>> = {
   job: "self",
   key: "key",
@@ -78,6 +80,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const { live, jobs } = state;
   if (state.occupies(slot)) return podWait(state, slot);
   if (isParked(state, slot)) return targetWait(state, slot);
+  if (state.ties.has(live.job[slot] as number, "heldBy")) return HELD;
   if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > state.clockMs) return undefined;
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
@@ -120,7 +123,8 @@ function targetWait(state: State, slot: number): WaitingFor {
 export const HOOK_WAIT = "waits for the hook of its previous run, ";
 
 function holdWait(state: State, job: number): WaitingFor {
-  if (state.ties.has(job, "awaitedRoot")) return { reason: "self", text: "waits for the descendants of its run to end" };
+  const until = state.ties.has(job, "heldRoot") ? "end, sleep or wait" : "end";
+  if (state.ties.has(job, "awaitedRoot")) return { reason: "self", text: `waits for the descendants of its run to ${until}` };
   const beside = hookBeside(state, job);
   if (beside !== 0) return { reason: "self", text: `waits for the attempt of its job's other hook, ${definitionOf(state, beside).jobId}` };
   const ahead = hookAhead(state, job);

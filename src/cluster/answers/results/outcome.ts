@@ -105,11 +105,13 @@ export class OutcomeFinder {
       if (run.origin === origin.scheduled) first = redrives.get(atMs) ?? run;
     };
     for (const run of this.liveRuns(job)) visit(run);
+    if (first?.scheduledAtMs === receipt.afterMs + 1) return this.describe(job, first);
     for (let ordinal = job.newestRecord, count = 0; ordinal > receipt.ordinal; count++) {
       if (count === limits.resultRecordsMax) return withoutResult("unknown", TOO_OLD);
       const record = this.sources.history.record(ordinal);
       if (record === undefined) return onlyResult(this.sources.state, job, ordinal) ?? withoutResult("unknown", EXPIRED);
       if (!wasReplaced(record)) visit(record);
+      if (first?.scheduledAtMs === receipt.afterMs + 1) break;
       ordinal = record.previous;
       yield;
     }
