@@ -225,13 +225,13 @@ class Containers {
   }
 
   /** Waits for `end` and records the container's resource usage. */
-  private async measured(name: string, { executionId, attempt }: RunContext, end: Promise<void>): Promise<void> {
+  private async measured(name: string, { executionId, redriveId = executionId, attempt }: RunContext, end: Promise<void>): Promise<void> {
     const meter = new Meter(this.options.engine, name, this.options.system);
     try {
       await end;
     } finally {
       const usage = meter.end();
-      if (usage !== undefined) this.usages.add(executionId, attempt, usage);
+      if (usage !== undefined) this.usages.add(redriveId, attempt, usage);
     }
   }
 

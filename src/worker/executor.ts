@@ -53,6 +53,8 @@ export type ExecutorHost = {
 /** One attempt, as an executor sees it. */
 export type RunContext = HostedAttempt & {
   readonly tokenCounter: number;
+  /** The run's own id, if it is a redrive that continues a failed run. `executionId` is then that run's, since it is an idempotency key. */
+  readonly redriveId?: string;
   readonly settings?: SpecSettings | undefined;
   /** Aborts at the timeout, at a cancellation, and when the token has become void. */
   readonly signal: AbortSignal;

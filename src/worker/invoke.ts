@@ -25,10 +25,10 @@ export function invoke(options: Options, executor: Executor, context: RunContext
   const { system, investigate } = options;
   const { news, everyMs = 0, heartbeatMs = context.timeoutMs } = details;
   if (news === undefined || details.takeover !== undefined) return call(options, executor, context, details);
-  const { executionId, scheduledAtMs: dueAtMs, attempt, timeoutMs, signal } = context;
+  const { executionId, redriveId = executionId, scheduledAtMs: dueAtMs, attempt, timeoutMs, signal } = context;
   const briefing = { ...news, late: latenessOf(news, { nowMs: details.clockMs ?? system.wallMs(), dueAtMs, everyMs, attempt }) };
   if (investigate === undefined) return call(options, executor, { ...context, news: briefing }, details);
-  return investigate(executionId, Math.min(limits.alertFetchMs, timeoutMs / 4, heartbeatMs / 4)).then((found) => {
+  return investigate(redriveId, Math.min(limits.alertFetchMs, timeoutMs / 4, heartbeatMs / 4)).then((found) => {
     if (signal.aborted) return failedWith(messageOf(signal.reason));
     const findings = found?.runs === undefined ? { ...found, ...withoutFindings(news) } : found;
     return call(options, executor, { ...context, news: { ...findings, ...briefing } }, details);

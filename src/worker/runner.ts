@@ -353,10 +353,10 @@ export class Runner {
     else this.hungByJob.set(attempt.jobId, count);
   }
 
-  private checkpointsOf({ executionId, tokenCounter, output }: RunContext): Checkpoints {
+  private checkpointsOf({ executionId, redriveId = executionId, tokenCounter, output }: RunContext): Checkpoints {
     const { system, saveCheckpoint } = this.options;
     const warn = (text: string): void => output.write("log", `warn not saved: ${text}\n`);
-    return new Checkpoints(system, (progress) => saveCheckpoint(executionId, tokenCounter, progress), warn);
+    return new Checkpoints(system, (progress) => saveCheckpoint(redriveId, tokenCounter, progress), warn);
   }
 
   private stepHost(sequence: number, token: number, { steps: atStart, executionId }: StartDetails): StepHost {
@@ -387,7 +387,8 @@ export class Runner {
     const token = batch.tokens[i] as number;
     const sequence = batch.sequences[i] as number;
     return {
-      executionId: details.executionId,
+      executionId: details.continues ?? details.executionId,
+      ...(details.continues !== undefined && { redriveId: details.executionId }),
       jobId: details.jobId,
       namespace: details.namespace,
       labels: details.labels,

@@ -184,10 +184,10 @@ class Commands {
     this.families.add(run);
   }
 
-  private noteUsage({ cgroup, executionId }: SessionRun, { attempt }: RunContext): void {
+  private noteUsage({ cgroup, executionId }: SessionRun, { attempt, redriveId }: RunContext): void {
     const memoryMib = cgroup === undefined ? undefined : this.memory.release(cgroup);
     const cpuMs = cgroup === undefined ? undefined : cpuMsOf(cgroup);
-    if (cpuMs !== undefined) this.usages.add(executionId, attempt, { cpuMs, memoryMib });
+    if (cpuMs !== undefined) this.usages.add(redriveId ?? executionId, attempt, { cpuMs, memoryMib });
   }
 
   /** What has not ended stays in the journal, for the next start. */

@@ -48,6 +48,8 @@ export type StartDetails = {
   readonly checkpoint?: string;
   readonly steps?: StepsAtStart;
   readonly lastAttempt?: LastAttempt;
+  /** The id of the failed run that this redrive continues. */
+  readonly continues?: string;
   /** The cluster expects it to bind a pod before it runs, or has one for it to take over (H31). */
   readonly isPod?: true;
   readonly takeover?: PodTakeover;
@@ -130,7 +132,7 @@ export function withOpenSecrets(
   return { idSpace: columns.idSpace, ends, bytes: out.take() };
 }
 
-type HandlerFields = "steps" | "lastAttempt" | "deliverOnce";
+type HandlerFields = "steps" | "lastAttempt" | "continues" | "deliverOnce";
 type PodFields = "isPod" | "takeover" | "alternative";
 type Besides = Pick<StartDetails, "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | HandlerFields | PodFields>;
 

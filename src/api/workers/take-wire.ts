@@ -260,7 +260,7 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: rea
     type: starts.typeNames[starts.types[i] as number] as string,
     payload: filledPayload(details.payload as Uint8Array, inputs, template),
     job_id: details.jobId,
-    execution_id: executionId,
+    execution_id: details.continues ?? executionId,
     attempt,
     scheduled_at: formatInstant(dueAtMs),
     timeout_ms: starts.timeoutsMs[i] as number,

@@ -29,7 +29,7 @@ export function handedBack(error: string, { attempt }: RunContext): RunOutcome {
 
 /** Throws if the templates don't allow the job. */
 export function planFor(context: RunContext, { templates, pool, system }: CreateOptions): PodPlan {
-  const { executionId, token, jobId } = context;
+  const { executionId, redriveId = executionId, token, jobId } = context;
   const spec = parseContainerSpec(context.payload, context.secretOf ?? missingSecret);
   const template = templateFor(templates, spec.template, context.namespace);
   const [idSpace = ""] = executionId.split("-");
@@ -37,7 +37,7 @@ export function planFor(context: RunContext, { templates, pool, system }: Create
   return planPod(template, spec, context, {
     name,
     secretName: `${name}-${Math.floor(system.random() * 2 ** 48).toString(36)}`,
-    labels: { [marks.cluster]: idSpace, [marks.pool]: pool, [marks.run]: executionId, [marks.token]: token },
+    labels: { [marks.cluster]: idSpace, [marks.pool]: pool, [marks.run]: redriveId, [marks.token]: token },
     annotations: { [marks.job]: jobId, [marks.container]: template.spec.containers[0].name },
     finalizer: marks.finalizer,
     gate: marks.gate,

@@ -44,25 +44,28 @@ class Changes:
             time.sleep(backoff(failures))
             failures += 1
 
-    def keep_many(self, jobs: Sequence[Mapping[str, Any]], declare_type: bool = True) -> list[Any]:
+    def keep_many(self, jobs: Sequence[Mapping[str, Any]], declare_type: bool = True, mode: str = "keep") -> list[Any]:
         """Returns a line with a `status` or an `error` for each job."""
-        query = {"if_exists": "keep", "declare_type": declare_type, "hold": self._hold}
+        query = {"if_exists": mode, "declare_type": declare_type, "hold": self._hold}
         return _streams.batch(self._caller, Call("POST", f"{JOBS}/batch", query), jobs, is_import=False)
 
     def replace(
         self, body: bytes, at_latest: str | None, key: str | None = None, declare_type: bool = True, restart: bool = False,
-        mode: str = "replace", keep_signals: bool | None = False,
+        mode: str = "replace", keep_signals: bool | None = None,
     ) -> Any:
         """With the mode "keep_unfinished", only a finished job is replaced."""
         query = {"if_exists": mode, "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}
-        query.update(restart=restart or None, keep_signals=keep_signals or None)
+        query.update(restart=restart or None, keep_signals=keep_signals if restart else keep_signals or None)
         return self._caller.json(Call("POST", JOBS, query, body=body, key=key_or_new(key)))
 
     def cancel(self, job_id: str, key: str | None = None, running: bool = False, final: bool = False) -> bool:
         """Returns False if there is no such job, or it has finished."""
         query = {"finished": "leave", "hold": self._hold, "running": "cancel" if running else None, "final": True if final else None}
+        return self.delete(job_id, query, key)
+
+    def delete(self, job_id: str, query: Mapping[str, Any] | None = None, key: str | None = None) -> bool:
         try:
-            return bool(self._caller.json(Call("DELETE", f"{JOBS}/{segment(job_id)}", query, key=key_or_new(key))))
+            return bool(self._caller.json(Call("DELETE", f"{JOBS}/{segment(job_id)}", query or {}, key=key_or_new(key))))
         except PawlError as error:
             if error.code != "not_found":
                 raise

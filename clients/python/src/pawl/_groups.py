@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any
 
 from ._client import Client
 from ._errors import Rejected
 from ._results import JobHandle
 from ._runner import log
+
+#: The longest ids still fit into a query.
+_IDS_PER_READ = 50
+_FAILED = ("failed", "unknown")
+_FINISHED = (*_FAILED, "completed", "cancelled", "missed", "skipped")
 
 
 @dataclass(frozen=True)
@@ -62,3 +68,32 @@ class GroupHandle:
 
 def _member(job: Any) -> GroupMember:
     return GroupMember(job["job_id"], job["status"], job.get("error"))
+
+
+def ids_to_run_again(client: Client, ids: list[str]) -> set[str]:
+    """What a call has to run again of a list that is unique only while it is unfinished: all of it, if it has finished.
+
+    A list that runs again begins with its first item, so whatever ended before that item's time was left over by a call that broke off.
+    """
+    found: list[Any] = []
+    for start in range(0, len(ids), _IDS_PER_READ):
+        found += client.jobs.list(job_ids=",".join(ids[start : start + _IDS_PER_READ]))
+        if not found:
+            break
+    finished = [job for job in found if _has_finished(client, job)]
+    if len(finished) < len(found):
+        began = next((job["schedule_time"] for job in found if job["job_id"] == ids[0]), None)
+        finished = [job for job in finished if began and job["end_time"] and _time(job["end_time"]) < _time(began)]
+    return {job["job_id"] for job in finished}
+
+
+def _has_finished(client: Client, job: Any) -> bool:
+    """As for a single job, a dead letter with stored steps is unfinished."""
+    if job["status"] not in _FAILED:
+        return job["status"] in _FINISHED
+    letter = next(iter(client.dead_letters.list(prefix=job["job_id"], limit=1)), None)
+    return letter is None or letter["job_id"] != job["job_id"] or "steps" not in letter
+
+
+def _time(text: str) -> datetime:
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))

@@ -155,7 +155,7 @@ class JobSet(Generic[P]):
         steps: Literal["resume", "fresh"] | None = None, id: str = UNSET, force: bool = False, retry: Sequence[str] | None = None,
         dry_run: bool = False, large_values: bool = False,
     ) -> JobSetChange:
-        """Runs dead letters again. Those with stored steps are refused, unless `steps` says whether to keep them.
+        """Continues dead letters, with their keys, steps and checkpoints. With `steps="fresh"`, they start over.
 
         `force` includes jobs whose work may have been undone. With `id`, `retry` resumes and runs these failed steps or children again.
         `large_values` does nothing, unless the cluster holds its state version at 7.

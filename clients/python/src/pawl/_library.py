@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields as fields_of
 from datetime import datetime, timezone as zones, tzinfo
 from functools import partial
+from itertools import groupby
 from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from ._attempt import storable_copy
@@ -20,7 +21,7 @@ from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._details import check_details, details_from
 from ._erasures import ErasedJobs, erase
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid, old_server_refusal
-from ._groups import GroupHandle
+from ._groups import GroupHandle, ids_to_run_again
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
 from ._job_set import JobSet
@@ -146,12 +147,13 @@ class Pawl:
     def set(
         self, job: JobDefinition[P, R], payload: P = UNSET, *, key: Key, in_: Duration | None = None, at: datetime | str = UNSET,
         cron: str = UNSET, every: Duration = UNSET, timezone: str | tzinfo | None = None, at_latest: Duration | None = None,
-        restart: bool = False, keep_signals: bool = False, traceparent: str | None = None, **settings: Any,
+        restart: bool = False, keep_signals: bool | None = None, traceparent: str | None = None, **settings: Any,
     ) -> JobHandle[R]:
         """Creates the job with this key, or replaces its time and payload, in one step. A running or finished job runs once more.
 
         To debounce, pass `in_`. With `at_latest`, the job runs at most that long after the first call, however many follow.
-        A workflow that has begun is replaced only with `restart`, which cancels it first. `keep_signals` passes on its unread signals.
+        A workflow that has begun is replaced only with `restart`, which cancels it first. The new run gets its unread signals,
+        unless `keep_signals` is false.
         """
         options = _given(key=key, in_=in_, at=at, cron=cron, every=every, timezone=timezone, traceparent=traceparent, **settings)
         built = self._build(job, payload, options)
@@ -165,8 +167,9 @@ class Pawl:
     def cancel(self, job: Any, key: Any = None, *, running: bool = False, final: bool = False, dry_run: bool = False) -> bool:
         """Cancels a job by its key or its id. Returns False if there is none, or it has finished.
 
-        A running attempt goes on to its end, unless `running` is true. With `final`, the key stays taken, and a job that has failed is
-        cancelled too. A failed workflow then runs its `on_cancel`. With `dry_run`, it only returns whether the job would be cancelled.
+        A running attempt goes on to its end, unless `running` is true. A job that has begun keeps its key, and with `final`, any job does.
+        A dead letter is cancelled too, but one whose `on_cancel` may undo its work twice only with `final`. With `dry_run`, it only returns
+        whether the job would be cancelled.
         """
         job_id = self._target_id(job, key)
         send: Any = self._changes.would_cancel if dry_run else self._changes.cancel
@@ -209,7 +212,7 @@ class Pawl:
             given = setting_fields(options, ONE_OFF_OPTIONS)
             summary.update({name: {**given[name], **summary.get(name, {})} for name in ("labels", "keep") if name in given})
         label = None if key is UNSET else group_label(then and then.type, written)
-        send = partial(self._send_list, items, summary, label)
+        send = partial(self._send_list, items, summary, label, job._is_unique and key is not UNSET)
         replies = send() if key is UNSET else self._lanes.run(self.id_of(job, key), send)
         handles = [self._handle(job, reply, key) for reply in replies[: len(items)]]
         return EnqueuedJobs(handles) if then is None else JobGroup(handles, self._handle(then, replies[-1], key))
@@ -461,13 +464,17 @@ class Pawl:
             summary["depends_on"] = [{"job_id": item["job_id"], "on": "completion"} for item in items]
         return summary
 
-    def _send_list(self, items: list[dict[str, Any]], summary: dict[str, Any] | None, label: str | None) -> list[Any]:
+    def _send_list(self, items: list[dict[str, Any]], summary: dict[str, Any] | None, label: str | None, is_unique: bool) -> list[Any]:
         """The first item goes alone, so that a different list or an invalid setting is refused before anything is queued."""
-        if summary is not None:
+        ids = [job["job_id"] for job in (items if summary is None else [*items, summary])]
+        again = ids_to_run_again(self.client, ids) if is_unique else set()
+        if summary is not None and summary["job_id"] not in again:
             self._check_summary(summary["job_id"], label)
-        replies = [self._keep_labelled(item, label) for item in items[:1]]
+        replies = [self._keep_labelled(item, label, item["job_id"] in again) for item in items[:1]]
         try:
-            lines = self._changes.keep_many(items[1:])
+            lines: list[Any] = []
+            for runs_again, part in groupby(items[1:], lambda item: item["job_id"] in again):
+                lines += self._changes.keep_many(list(part), mode="keep_unfinished" if runs_again else "keep")
             for at, line in enumerate(lines):
                 if line.get("error", {}).get("reason") == BEING_CANCELLED:
                     lines[at] = self._changes.keep(items[at + 1])
@@ -475,6 +482,9 @@ class Pawl:
             for at, line in enumerate(lines, 1):
                 if "error" in line:
                     raise Rejected(line["error"]["code"], f"item {at}: {line['error']['message']}")._because(line["error"].get("reason"))
+            if summary is not None and summary["job_id"] in again:
+                # What a job depends on can't change.
+                self._changes.delete(summary["job_id"])
             return replies if summary is None else [*replies, self._keep_labelled(summary, label)]
         except PawlError as error:
             if not replies:
@@ -483,10 +493,11 @@ class Pawl:
             message = f"{error.message}. At least {len(replies)} of {len(items)} items are queued; repeating the call {repeat}"
             raise OutcomeUnknown(error.code, message, error.status, error.field)._because(error.reason) from error
 
-    def _keep_labelled(self, job: dict[str, Any], label: str | None) -> Any:
+    def _keep_labelled(self, job: dict[str, Any], label: str | None, runs_again: bool = False) -> Any:
         if label is None:
             return self._changes.keep(job, False)
-        reply = self._changes.keep(merge(job, {"labels": {GROUP_LABEL: label}}))
+        labelled = merge(job, {"labels": {GROUP_LABEL: label}})
+        reply = self._changes.replace(json_body(labelled), None, mode="keep_unfinished") if runs_again else self._changes.keep(labelled)
         if reply["status"] == "kept":
             _check_same_list(self.client.jobs.get(job["job_id"]), label)
         return reply
@@ -543,13 +554,13 @@ class JobOutbox:
 
     def set(
         self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key, at_latest: Duration | None = None, restart: bool = False,
-        keep_signals: bool = False, **options: Any,
+        keep_signals: bool | None = None, **options: Any,
     ) -> str:
         """Like `Pawl.set`. Returns the id that the job will have."""
         built = self._pawl._build(job, payload, {**options, "key": key})
         latest = _latest(built, at_latest) or UNSET
         once = f"{self._stamp()}-{new_id()}"
-        flags = {"restart": restart or UNSET, "keep_signals": keep_signals or UNSET}
+        flags = {"restart": restart or UNSET, "keep_signals": keep_signals if restart and keep_signals is not None else keep_signals or UNSET}
         return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, **flags, idempotency_key=once)
 
     def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False) -> None:
