@@ -1363,6 +1363,7 @@ class _TakeRequestResultsItemOptional(TypedDict, total=False):
     until: str
     seen: int
     ticket: str
+    awaits_rest: bool
     note: str
     progress: Any
     duration_ms: float
@@ -1533,9 +1534,26 @@ class _TakenAttemptWorkflowRequired(TypedDict):
 
 class _TakenAttemptWorkflowOptional(TypedDict, total=False):
     can_stop: bool
+    failures: int
+    must_replay: bool
 
 
 class TakenAttemptWorkflow(_TakenAttemptWorkflowRequired, _TakenAttemptWorkflowOptional):
+    pass
+
+
+class _TakenAttemptPromotedRequired(TypedDict):
+    waits: list[TakenAttemptWorkflowWaitsItem]
+    retry: TakenAttemptWorkflowRetry
+
+
+class _TakenAttemptPromotedOptional(TypedDict, total=False):
+    can_stop: bool
+    failures: int
+    must_replay: bool
+
+
+class TakenAttemptPromoted(_TakenAttemptPromotedRequired, _TakenAttemptPromotedOptional):
     pass
 
 
@@ -1567,6 +1585,7 @@ class _TakenAttemptOptional(TypedDict, total=False):
     heartbeat_timeout_ms: int
     steps: list[TakenAttemptStepsItem]
     workflow: TakenAttemptWorkflow
+    promoted: TakenAttemptPromoted
     large_values: bool
     chosen_settings: list[str]
     step_key: str
@@ -1583,6 +1602,22 @@ class TakeAnswerTimedOutItem(TypedDict):
     error: str
 
 
+class _TakeAnswerStepsItemNewsPromotedRequired(TypedDict):
+    waits: list[TakenAttemptWorkflowWaitsItem]
+    retry: TakenAttemptWorkflowRetry
+    timeout_ms: int
+
+
+class _TakeAnswerStepsItemNewsPromotedOptional(TypedDict, total=False):
+    can_stop: bool
+    failures: int
+    must_replay: bool
+
+
+class TakeAnswerStepsItemNewsPromoted(_TakeAnswerStepsItemNewsPromotedRequired, _TakeAnswerStepsItemNewsPromotedOptional):
+    pass
+
+
 _TakeAnswerStepsItemNewsRequired = TypedDict("_TakeAnswerStepsItemNewsRequired", {
     "from": int,
     "count": int,
@@ -1592,6 +1627,8 @@ _TakeAnswerStepsItemNewsRequired = TypedDict("_TakeAnswerStepsItemNewsRequired",
 
 class _TakeAnswerStepsItemNewsOptional(TypedDict, total=False):
     cancelled: bool
+    family_at_work: bool
+    promoted: TakeAnswerStepsItemNewsPromoted
 
 
 class TakeAnswerStepsItemNews(_TakeAnswerStepsItemNewsRequired, _TakeAnswerStepsItemNewsOptional):
