@@ -72,7 +72,7 @@ def cancel(cursor: Any, job_id: str) -> None:
 def _insert(target: Any, job_id: str, job: str | None) -> None:
     row = {"job_id": job_id, "job": job}
     if any(kind.__module__.startswith("sqlalchemy.") for kind in type(target).__mro__):
-        if not hasattr(target, "rollback"):
+        if hasattr(target, "raw_connection"):
             raise TypeError("that would insert the row outside your transaction; pass its session or connection")
         statement = importlib.import_module("sqlalchemy").text("INSERT INTO pawl_outbox (job_id, job) VALUES (:job_id, :job)")
         result = target.execute(statement, row)
