@@ -59,6 +59,7 @@ import { keptCounts } from "./counts.ts";
 import { families } from "./families.ts";
 import { targets } from "./targets.ts";
 import { space } from "./space.ts";
+import { workerDefinitions } from "./worker-definitions.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -76,6 +77,7 @@ export const mutants: readonly Mutant[] = [
   ...attaching,
   ...httpWorkers,
   ...overruns,
+  ...workerDefinitions,
   ...stopping,
   ...keyOrder,
   ...targets,

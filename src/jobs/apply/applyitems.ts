@@ -29,6 +29,8 @@ import { carryFailures, countFailure } from "./failing.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { applyParking, awaitTarget } from "./target-waits.ts";
 import { isAtMostOnce } from "../delivery.ts";
+import { UNREADABLE } from "../../base/notstarted.ts";
+import { keepPlace } from "./places-in-order.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -248,7 +250,10 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   }
   if (outcome === resultOutcome.notStarted) {
     state.handBacks.note(slot, state.clockMs, item.text !== "" && state.version > 1);
-    return state.version === 1 ? requeueExecution(state, slot) : requeueExecution(state, slot, item.retryAtMs, item.text);
+    if (state.version === 1) return requeueExecution(state, slot);
+    requeueExecution(state, slot, item.retryAtMs, item.text);
+    if (item.text.startsWith(UNREADABLE) && supports(state, "unreadablePayloads") && isSameRun(state, slot, item)) keepPlace(state, slot);
+    return;
   }
   if (isUnsent && awaitTarget(state, slot, item.text)) return;
   const error = item.text || (outcome === resultOutcome.timeout ? "timeout" : "failed");
@@ -265,6 +270,11 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   // On an unknown outcome, these two words mean that the cluster was restored or recovered (applyrestored.ts).
   const note = unsure && state.version >= 4 && (error === "restore" || error === "forced") ? `timed out: ${error}` : error;
   endExecution(state, slot, unsure ? ending.unknown : ending.failed, item.endAtMs, note, item.startAtMs);
+}
+
+/** A run that has ended leaves its row to its hook, or to another run. */
+function isSameRun({ live }: State, slot: number, { sequence }: ResultCursor): boolean {
+  return live.pool.has(slot) && live.sequence[slot] === sequence;
 }
 
 function settleWarned(state: State, slot: number, item: ResultCursor): void {
