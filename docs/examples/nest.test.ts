@@ -50,7 +50,7 @@ class MailWorker implements OnApplicationBootstrap, OnModuleDestroy {
 class MailModule {}
 
 test("a NestJS module enqueues jobs, and runs them and their hooks with its services", async () => {
-  const pawl = await testPawl({ jobs: [], strict: true });
+  const pawl = await testPawl({ jobs: [] });
   const app = await Test.createTestingModule({ imports: [MailModule] }).overrideProvider(PAWL).useValue(pawl).compile();
   await app.init();
   const send = jest.spyOn(app.get(Mailer), "send").mockImplementation(async (to) => {

@@ -6,6 +6,7 @@ import { PawlError, type PawlConnection } from "pawl-jobs";
 import { z } from "zod";
 import { adminPage } from "./admin.ts";
 import { digest, exportOrders, publish, reindex, remind, resize, scan, syncContact, welcome } from "./jobs.ts";
+import { order, renew } from "./orders.ts";
 
 type WithId = { Params: { id: string } };
 const User = z.object({ userId: z.string(), email: z.email() });
@@ -71,6 +72,16 @@ export async function buildApp(pawl: PawlConnection) {
   app.post("/contacts", async ({ body }) => {
     const { userId, email } = User.parse(body);
     await pawl.enqueue(syncContact, { email }, { labels: { user: userId } });
+  });
+
+  app.put<WithId>("/orders/:id", async ({ params: { id } }) => {
+    await pawl.enqueue(order, { id }, { key: id });
+  });
+
+  app.delete<WithId>("/orders/:id", async ({ params: { id } }) => ({ cancelled: await pawl.cancel(order, id) }));
+
+  app.put<WithId>("/renewals/:id", async ({ params: { id } }) => {
+    await pawl.enqueue(renew, { id }, { key: id });
   });
 
   await app.register(adminPage, { pawl });

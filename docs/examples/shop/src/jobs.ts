@@ -2,11 +2,12 @@
 
 import { defineJob, GiveUp, Retry, type JobContext } from "pawl-jobs";
 import { z } from "zod";
+import { order, parcel, renew } from "./orders.ts";
 import { emptyTrash, exportMonth, makeThumbnail, markBroken, postToCrm, saveAlbum, scanAlbum, sendEmail, updateIndex } from "./services.ts";
 
 export const welcome = defineJob("welcome", {
   input: z.object({ email: z.email() }),
-  retry: { attempts: 10, invalid: true },
+  retry: { attempts: 10 },
   run: ({ email }) => sendEmail(email, "Welcome"),
 });
 
@@ -59,4 +60,4 @@ export const scan = defineJob("scan", {
 
 export const cleanUp = defineJob("clean-up", { run: () => emptyTrash() });
 
-export const jobs = [welcome, digest, remind, reindex, exportOrders, resize, publish, syncContact, scan, cleanUp];
+export const jobs = [welcome, digest, remind, reindex, exportOrders, resize, publish, syncContact, scan, cleanUp, order, parcel, renew];

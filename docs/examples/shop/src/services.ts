@@ -25,6 +25,11 @@ export const saveAlbum = (album: string, thumbnails: string[]) => call("album", 
 export const scanAlbum = (album: string) => call("scan", { album });
 export const markBroken = (album: string, error: string) => call("broken", { album, error });
 export const emptyTrash = () => call("trash", {});
+export const charge = (order: string, key: string) => call("charge", { order, key });
+export const refundUnlessShipped = (order: string, key: string) => call("refund", { order, key });
+export const pack = (order: string, key: string) => call("pack", { order, key });
+export const ship = (order: string, key: string) => call("ship", { order, key });
+export const sendInvoice = (order: string, key: string) => call("invoice", { order, key });
 export const postToCrm = (email: string, signal: AbortSignal) => post("crm", { email }, signal);
 
 export async function makeThumbnail(image: string): Promise<string> {

@@ -13,7 +13,7 @@ const press = (app: App, form: string) => app.inject().post("/admin").headers(he
 const scansOn = async (app: App) => (await app.inject("/admin")).body.split("<h2>shop:scans</h2>")[1];
 
 test("a paused queue holds its jobs, and can be emptied", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  await using pawl = await testPawl({ jobs, namespace: "shop" });
   const app = await buildApp(pawl);
   await press(app, "pause");
   for (const album of ["rome", "oslo"]) await app.inject().post(`/albums/${album}/scan`);
@@ -27,7 +27,7 @@ test("a paused queue holds its jobs, and can be emptied", async () => {
 });
 
 test("a limit applies to the next runs", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  await using pawl = await testPawl({ jobs, namespace: "shop" });
   vi.mocked(scanAlbum).mockImplementation(() => pawl.delay("10m"));
   const app = await buildApp(pawl);
   expect((await press(app, "limit&concurrency=-1")).statusCode).toBe(400);
@@ -43,7 +43,7 @@ test("a limit applies to the next runs", async () => {
 
 test("failures are shown as text, and can be retried, run again and dismissed", async () => {
   vi.mocked(scanAlbum).mockRejectedValue(new Error("<b> is unreadable"));
-  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  await using pawl = await testPawl({ jobs, namespace: "shop" });
   const app = await buildApp(pawl);
   await app.inject().post("/albums/rome/scan");
   await pawl.advance();
@@ -61,7 +61,7 @@ test("failures are shown as text, and can be retried, run again and dismissed", 
 });
 
 test("the newest 20 completed jobs come first, with a link to older ones", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  await using pawl = await testPawl({ jobs, namespace: "shop" });
   const app = await buildApp(pawl);
   for (let album = 1; album <= 21; album++) {
     await app.inject().post(`/albums/${album}/scan`);

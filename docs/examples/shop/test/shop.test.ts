@@ -13,7 +13,7 @@ const email = "ann@example.com";
 const now = "2027-03-27T00:00:00Z";
 
 test("the welcome email goes out after ten minutes", async () => {
-  await using pawl = await testPawl({ jobs, strict: true });
+  await using pawl = await testPawl({ jobs });
   const app = await buildApp(pawl);
   await app.inject().post("/signup").body({ userId, email });
   await pawl.advance("9m");
@@ -23,7 +23,7 @@ test("the welcome email goes out after ten minutes", async () => {
 });
 
 test("the digest stays at 08:00 through daylight saving time and a move to Tokyo", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, now });
+  await using pawl = await testPawl({ jobs, now });
   const app = await buildApp(pawl);
   await app.inject().put("/digest").body({ userId, email, timezone: "Europe/Berlin" });
   await pawl.advance("2d");
@@ -35,7 +35,7 @@ test("the digest stays at 08:00 through daylight saving time and a move to Tokyo
 });
 
 test("a reminder moves with its event, and is cancelled with it", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, now });
+  await using pawl = await testPawl({ jobs, now });
   const app = await buildApp(pawl);
   await app.inject().put("/events/1").body({ userId, email, title: "Lunch", start: "2027-03-27T12:00:00Z" });
   await app.inject().put("/events/1").body({ userId, email, title: "Dinner", start: "2027-03-27T19:00:00Z" });
@@ -48,7 +48,7 @@ test("a reminder moves with its event, and is cancelled with it", async () => {
 });
 
 test("a document is indexed once a minute while it is edited, and once afterwards", async () => {
-  await using pawl = await testPawl({ jobs, strict: true });
+  await using pawl = await testPawl({ jobs });
   const app = await buildApp(pawl);
   for (let version = 1; version <= 20; version++) {
     await app.inject().put("/docs/faq").body({ version });
@@ -59,7 +59,7 @@ test("a document is indexed once a minute while it is edited, and once afterward
 });
 
 test("an export reports its progress and returns a URL", async () => {
-  await using pawl = await testPawl({ jobs, strict: true });
+  await using pawl = await testPawl({ jobs });
   const onProgress = vi.fn();
   const job = await pawl.enqueue(exportOrders, { year: 2026 });
   const { url } = await job.result({ timeout: "30s", onProgress });
@@ -69,7 +69,7 @@ test("an export reports its progress and returns a URL", async () => {
 
 test("an album is published without the image that keeps failing", async () => {
   vi.mocked(makeThumbnail).mockImplementation(async (image) => (image === "bad" ? Promise.reject(new Error("corrupt")) : `small/${image}`));
-  await using pawl = await testPawl({ jobs, strict: true });
+  await using pawl = await testPawl({ jobs });
   const app = await buildApp(pawl);
   await app.inject().put("/albums/rome").body(["a", "bad", "c"]);
   await pawl.advance();
@@ -82,7 +82,7 @@ test("a 429 is retried when Retry-After says, and a 404 never", async () => {
   vi.mocked(postToCrm)
     .mockResolvedValueOnce(new Response(null, { status: 429, headers: { "retry-after": "120" } }))
     .mockResolvedValue(new Response(null, { status: 404 }));
-  await using pawl = await testPawl({ jobs, strict: true });
+  await using pawl = await testPawl({ jobs });
   const job = await pawl.enqueue(syncContact, { email });
   await pawl.advance("119s");
   expect(postToCrm).toHaveBeenCalledTimes(1);
@@ -92,7 +92,7 @@ test("a 429 is retried when Retry-After says, and a 404 never", async () => {
 
 test("an album is scanned once at a time, and marked as broken after the last attempt", async () => {
   vi.mocked(scanAlbum).mockRejectedValue(new Error("unreadable"));
-  await using pawl = await testPawl({ jobs, strict: true, namespace: "shop" });
+  await using pawl = await testPawl({ jobs, namespace: "shop" });
   const app = await buildApp(pawl);
   await app.inject().post("/albums/rome/scan");
   await app.inject().post("/albums/rome/scan");
@@ -102,7 +102,7 @@ test("an album is scanned once at a time, and marked as broken after the last at
 });
 
 test("the trash is emptied once a night, however many workers have started", async () => {
-  await using pawl = await testPawl({ jobs, strict: true, now });
+  await using pawl = await testPawl({ jobs, now });
   await declareSchedules(pawl, 1);
   await declareSchedules(pawl, 2);
   await pawl.advance("2d");

@@ -14,7 +14,7 @@ new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).
 
 test("the route's span is the parent of each attempt's span", async () => {
   vi.mocked(sendEmail).mockRejectedValueOnce(new Error("busy"));
-  await using pawl = await testPawl({ jobs, strict: true, around });
+  await using pawl = await testPawl({ jobs, around });
   const app = await buildApp(pawl);
   await app.inject().post("/signup").body({ userId: "42", email: "ann@example.com" });
   await pawl.advance("11m");
