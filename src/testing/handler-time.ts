@@ -4,8 +4,13 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { RunOutcome } from "../handler/host.ts";
 import { stopReason } from "../handler/stops.ts";
 import { realSystem, type System } from "../system.ts";
-import type { Supervisor } from "./standins.ts";
+import type { RunContext } from "../worker/executor.ts";
 import { onSimulatedClock, type ClockWait } from "./workflow-time.ts";
+
+export type Work = (context: RunContext) => Promise<RunOutcome> | RunOutcome;
+
+/** Wraps each call of a handler. `wait` is that of `UserCodeRunner.run`. */
+export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Promise<void>, run: Work) => Promise<RunOutcome>;
 
 /** Tells the clock that the current handler waits for it. */
 export const currentWait = new AsyncLocalStorage<(time: Promise<void>) => Promise<void>>();

@@ -39,8 +39,9 @@ import { seeded } from "./eventqueue.ts";
 import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { collectResults, type SimulatedRun } from "./run.ts";
 import { Script, spanOf, invalidOption, type Failure, type Lasting, type TimeSpan } from "./script.ts";
-import { standIns, type SimulatedHandler, type StandInParts, type Supervisor } from "./standins.ts";
+import { standIns, type SimulatedHandler, type StandInParts } from "./standins.ts";
 import { UserCodeRunner } from "./usercode.ts";
+import type { Supervisor } from "./handler-time.ts";
 
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
 

@@ -14,7 +14,7 @@ import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { invalidOption, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
-import { currentWait, handlerSupervisor } from "./handler-time.ts";
+import { currentWait, handlerSupervisor, type Supervisor, type Work } from "./handler-time.ts";
 
 /** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
@@ -39,11 +39,6 @@ export type StandInParts = {
   /** Called when an attempt starts. The simulation fails if there are too many attempts. */
   begun(context: RunContext): void;
 };
-
-type Work = (context: RunContext) => Promise<RunOutcome> | RunOutcome;
-
-/** Wraps each call of a handler. `wait` is that of `UserCodeRunner.run`. */
-export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Promise<void>, run: Work) => Promise<RunOutcome>;
 
 const done = (): RunOutcome => succeeded;
 

@@ -3,7 +3,7 @@
 import { checkValue, opaque } from "../api/json.ts";
 import { messageOf } from "../base/errors.ts";
 import { resultOmitted } from "../handler/values.ts";
-import type { Supervisor } from "./standins.ts";
+import type { Supervisor } from "./handler-time.ts";
 
 export function withStrictValues(supervisor: Supervisor): Supervisor {
   return async (context, wait, run) => {

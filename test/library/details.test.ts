@@ -259,6 +259,7 @@ test("an order names the child that it waits for, and keeps its attempts after a
 
 test("details have a workflow's first start, and the output has a dead letter's stack", async () => {
   const flow = defineWorkflow("flow", {
+    retry: { attempts: 1 },
     async run(_: void, { sleep }) {
       await sleep("nap", "1h");
       throw new RangeError("no address");

@@ -224,13 +224,21 @@ test("a revoked token aborts the handlers and rejects work()", async () => {
 
 const stepsOf = ({ lines }: Exchange): { value: string }[] => (lines[0]?.["steps"] ?? []) as { value: string }[];
 
+/** Answers the runs' requests to become workflows as a state of version 7 does. */
+async function withPlainSteps(...given: Parameters<typeof working>): ReturnType<typeof working> {
+  const own = await working(...given);
+  const call = (await own.cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
+  call.reply({ ...QUIET, steps: stepsOf(call).map(() => ({ stored: true })) });
+  return own;
+}
+
 test("steps of several runs share a call, which leaves at once and is repeated until it is answered", async () => {
   const seen: unknown[] = [];
   const run = async ({ step, sleep, signal }: JobContext): Promise<void> => {
     seen.push(await step("a b", ({ key }) => key).catch(() => signal.aborted));
     await sleep("rest", "3d");
   };
-  const { cluster } = await working([run, run]);
+  const { cluster } = await withPlainSteps([run, run]);
   const [first, ...others] = (await cluster.sent()).filter((call) => stepsOf(call).length > 0);
   assert.deepEqual([stepsOf(first as Exchange).length, first?.lines[0]?.["features"], others], [2, ["steps", "large_values", "move"], []]);
   first?.lose();
@@ -239,11 +247,11 @@ test("steps of several runs share a call, which leaves at once and is repeated u
   second.reply({ ...QUIET, steps: [{ stored: true }, { stored: false, code: "capacity", error: "no room" }] });
   const slept = { outcome: "snoozed", sleep: "rest", retry_after: "259200000ms" };
   assert.deepEqual(resultsOf(await cluster.one()), [slept, { outcome: "interrupted" }]);
-  assert.deepEqual([seen, cluster.warnings], [["e:a%20b", true], []]);
+  assert.deepEqual([seen, cluster.warnings], [["e:a%20b"], []]);
 });
 
 test("a step that a proxy refuses fails only its own run", async () => {
-  const { cluster } = await working([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)]);
+  const { cluster } = await withPlainSteps([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)]);
   for (let round = 0; round < 3; round++) {
     const call = (await cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
     if (stepsOf(call).some(({ value }) => value === "2")) call.refuse(413, "too_large");

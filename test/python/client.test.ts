@@ -16,6 +16,7 @@ await test("Python fits settings to the API, and warns of those without effect",
 await test("Python's hooks follow failed and cancelled runs", options, () => runUnittest("test_hooks.py"));
 await test("Python runs workflows", options, () => runUnittest("test_workflows.py"));
 await test("Python gives advice about stops, hooks and settings", options, () => runUnittest("test_advice.py"));
+await test("Python waits before it compensates, and stops what is cancelled", options, () => runUnittest("test_reactions.py"));
 await test("Python stops and suspends workflows", options, () => runUnittest("test_stops.py"));
 
 await test("the Python worker handles lost calls, refusals, timeouts and stops", options, () => runUnittest("test_worker.py"));

@@ -62,7 +62,7 @@ def setUpModule():
     global jobs
     defined = [note, invert, total, busy, order, limited]
     # This hook tries to hide every failure, and must not succeed.
-    jobs = test_pawl(defined, now="2027-03-01T00:00:00Z", set_time=times.append, around=lambda _: suppress(Exception))
+    jobs = test_pawl(defined, tags=["gpu"], now="2027-03-01T00:00:00Z", set_time=times.append, around=lambda _: suppress(Exception))
     unittest.addModuleCleanup(jobs.close)
 
 

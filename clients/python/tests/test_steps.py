@@ -1,4 +1,4 @@
-"""Steps and sleep within one attempt. A list stands in for the cluster."""
+"""Steps and sleep within one attempt. A list stands in for a cluster at state version 7, which has only plain steps."""
 
 import asyncio
 import json
@@ -23,7 +23,7 @@ def run(handler, **more):
     names = []
 
     def store(step, answered):
-        if step.get("kind") != "fault":
+        if "kind" not in step:
             names.append(step["name"] + "!" * step.get("failed", False))
         answered(None)
 
@@ -69,10 +69,10 @@ class StepsTest(unittest.TestCase):
             (lambda each: each.step("a", lambda: each.sleep("b", 1)), "error", 'sleep "b" is inside step "a"'),
             (lambda each: each.step("a\udc80", fails), "error", 'step "a.": a name'),
             (lambda each: each.step(7, fails), "error", 'step "7": a name'),
-            (lambda each: each.step("a", 7), "error", 'step "a" needs a function'),
+            (lambda each: each.step("a", 7), "error", 'step "a": needs a function'),
             (lambda each: each.step("a", object), "error", 'step "a".*JSON'),
             (lambda each: each.step("a", slowly), "error", 'step "a".*step_async'),
-            (lambda each: each.step("a", lambda: "é" * 32_768), "error", 'step "a" returned 65538 bytes'),
+            (lambda each: each.step("a", lambda: "é" * 131_072), "error", 'step "a" returned 262146 bytes'),
             (lambda each: each.step("a", int, output=str), "error", 'step "a".*expected str'),
             (lambda each: [each.step(f"{at}", int if at < 1000 else fails) for at in range(1001)], "error", 'step "1000": a run can have'),
         ]
@@ -98,64 +98,23 @@ class StepsTest(unittest.TestCase):
             names, result = run(handler)
             self.assertEqual((names, text in result["error"]), ([], True))
 
-    def test_a_failure_is_stored_before_whoever_caught_it_goes_on(self):
-        def plain(each):
-            with suppress(OSError):
+    def test_each_try_takes_an_attempt_and_the_last_failure_is_stored_only_if_the_handler_goes_on(self):
+        def in_thread(each):
+            with suppress(pawl.StepError):
                 each.step("a", fails)
             each.step("b", int)
 
-        def in_pool(each):
-            with ThreadPoolExecutor() as pool:
-                pool.submit(plain, each)
-
-        def after_pool(each):
-            with ThreadPoolExecutor() as pool:
-                pool.submit(each.step, "a", fails)
-            each.step("b", int)
-
-        async def in_new_tasks(each):
-            with suppress(OSError):
-                await asyncio.create_task(each.step_async("a", fails))
-            await asyncio.create_task(each.step_async("b", int))
-
-        async def gathered(each):
-            await asyncio.gather(each.step_async("a", fails), return_exceptions=True)
+        async def on_loop(each):
+            with suppress(pawl.StepError):
+                await each.step_async("a", fails)
             await each.step_async("b", int)
 
-        async def gathered_in_task(each):
-            await asyncio.create_task(gathered(each))
-
-        async def gathered_later(each):
-            task = asyncio.create_task(each.step_async("a", fails))
-            await each.step_async("before", slowly)
-            await asyncio.gather(task, return_exceptions=True)
-            await each.step_async("b", int)
-
-        self.assertEqual(run(gathered_later)[0], ["before", "a!", "b"])
-        for handler in plain, in_pool, after_pool, in_new_tasks, gathered, gathered_in_task:
-            self.assertEqual(run(handler)[0], ["a!", "b"], handler)
-
-    def test_a_sibling_does_not_make_a_failure_permanent(self):
-        def in_pool(each):
-            with ThreadPoolExecutor(1) as pool:
-                calls = pool.submit(each.step, "a", fails), pool.submit(each.step, "b", int)
-            calls[0].result()
-
-        async def gathered(each):
-            await asyncio.gather(each.step_async("a", fails), each.step_async("b", slowly))
-
-        async def beside_sleep(each):
-            await asyncio.gather(each.step_async("b", slowly), each.step_async("a", fails), each.sleep_async("nap", 1))
-
-        async def awaited_later(each):
-            task = asyncio.create_task(each.step_async("a", fails))
-            await slowly()
-            await each.step_async("b", int)
-            await task
-
-        for handler in in_pool, gathered, beside_sleep, awaited_later:
+        for handler in in_thread, on_loop:
             names, result = run(handler)
-            self.assertEqual((names, result["error"]), (["b"], "OSError: declined"), handler)
+            self.assertEqual((names, result["error"], result.get("retry")), ([], "OSError: declined", None))
+            self.assertEqual(run(handler, last_attempt="unless_step")[0], ["a!", "b"])
+        names, result = run(lambda each: each.step("a", fails), last_attempt="unless_step")
+        self.assertEqual((names, result["retry"]), ([], False))
 
     def test_an_at_most_once_job_never_repeats_a_step_that_failed_beside_a_sleep(self):
         async def handler(each):
@@ -185,35 +144,6 @@ class StepsTest(unittest.TestCase):
             names, result = run(handler)
             self.assertEqual((names, result["outcome"]), (stored, "interrupted"))
 
-    def test_a_cancelled_step_is_final_once_the_handler_goes_on(self):
-        async def times_out(each):
-            with suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(each.step_async("charge", asyncio.Event().wait), 0.001)
-            await each.step_async("invoice", int)
-
-        async def in_task(each):
-            await asyncio.create_task(times_out(each))
-
-        async def cancels(each):
-            task = asyncio.create_task(each.step_async("charge", asyncio.Event().wait))
-            await slowly(task.cancel)
-            await each.step_async("invoice", int)
-
-        for handler in times_out, in_task, cancels:
-            self.assertEqual(run(handler)[0], ["charge!", "invoice"], handler)
-
-    def test_no_step_follows_one_that_was_cancelled_while_it_was_stored(self):
-        async def handler(each):
-            store, each._store.store = each._store.store, lambda *_: None
-            with suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(each.step_async("charge", int), 0.001)
-            each._store.store = store
-            await each.step_async("invoice", int)
-
-        names, result = run(handler)
-        self.assertEqual((names, result.get("retry")), ([], False))
-        self.assertIn('step "charge" was cancelled', result["error"])
-
     def test_a_stop_that_a_pool_absorbs_is_no_success(self):
         def handler(each):
             with ThreadPoolExecutor(1) as pool:
@@ -238,9 +168,9 @@ class StepsTest(unittest.TestCase):
         for work in fails, lambda: slowly(fails):
             async def handler(each):
                 asyncio.create_task(each.step_async("a", work))
-                await asyncio.sleep(0)
+                await each.step_async("b", lambda: asyncio.sleep(0.02))
 
-            self.assertEqual(run(handler)[1].get("error"), "OSError: declined")
+            self.assertRegex(run(handler, last_attempt="always")[1].get("error", ""), "declined")
 
 
 def stored(*steps):
@@ -283,7 +213,7 @@ class ReplayTest(unittest.TestCase):
         _, result = run(handler, steps=stored(("charge", "failure", error_text(error))))
         self.assertEqual(seen, [["declined", {"code": "declined", "request": {"id": 7}}, 111, False]])
         self.assertIs(result["retry"], False)
-        self.assertRegex(result["error"], """no \\(replayed: step "charge" didn't run again\\)$""")
+        self.assertRegex(result["error"], "no$")
 
     def test_what_is_no_clean_success(self):
         async def forgets(each):
@@ -291,13 +221,13 @@ class ReplayTest(unittest.TestCase):
 
         def in_pool(read):
             def handler(each):
-                with ThreadPoolExecutor() as pool, suppress(OSError):
+                with ThreadPoolExecutor() as pool, suppress(pawl.StepError):
                     read(pool.submit(each.step, "mail", fails))
 
             return handler
 
         self.assertIn('step "charge" was never awaited', run(forgets)[1]["warning"])
-        self.assertIn('step "mail" failed in a thread', run(in_pool(id))[1]["warning"])
-        self.assertNotIn("warning", run(in_pool(lambda future: future.result()))[1])
+        self.assertIn('step "mail" failed in a thread', run(in_pool(id), last_attempt="always")[1]["warning"])
+        self.assertNotIn("warning", run(in_pool(lambda future: future.result()), last_attempt="always")[1])
         self.assertIn('without reaching the stored step "refund"', run(id, steps=stored(("refund", "step", "")))[1]["warning"])
         self.assertIsInstance(create_autospec(pawl.Attempt).step_async, AsyncMock)

@@ -93,34 +93,6 @@ class StopsTest(WorkflowCase):
         self.pawl.advance("1m")
         self.assertCountEqual(notes, [{}, "hook"])
 
-    def test_abandoned_work_that_succeeds_after_a_refund_gives_a_warning(self):
-        async def program(attempt):
-            with suppress(pawl.StepError):
-                await asyncio.gather(attempt.call_async("ship", threaded, "sleeper"), attempt.step_async("hotel", down, retry=ONCE))
-            await attempt.step_async("refund", int)
-            await attempt.sleep_async("rest", "2d")
-
-        self.assertIn('call "ship" succeeded after step "refund" began', self.warning_of(self.start(program)))
-
-    def test_a_signal_that_loses_a_race_warns_the_run_only_if_it_cannot_have_been_read(self):
-        for use in "cancelled", "ignored", "compared", "read":
-
-            async def program(attempt):
-                await attempt.sleep_async("rest", "1m")
-                tasks = [asyncio.create_task(attempt.wait_for_async(name, timeout="1h")) for name in ("approve", "reject")]
-                await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-                if use == "cancelled":
-                    tasks[1].cancel()
-                await attempt.step_async("pay", int)
-                return (await tasks[1]) is None if use == "compared" else use == "read" and bool(await tasks[1])
-
-            handle = self.start(program)
-            for topic in "reject", "approve":
-                self.pawl.signal(handle, topic)
-            with mock.patch("pawl._workflow.log") as log:
-                self.assertEqual(self.warning_of(handle), 'signal "reject" arrived, but was never read' if use == "cancelled" else "", use)
-            self.assertEqual("lost a race" in str(log.warning.call_args_list), use in ("ignored", "compared"), use)
-
     def test_why_shows_a_renamed_wait(self):
         names = ["renamed", "payment"]
         handle = self.start(lambda attempt: attempt.wait_for(names.pop(), on="paid", timeout="300d"))

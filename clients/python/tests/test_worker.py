@@ -205,7 +205,10 @@ class WorkerTest(unittest.TestCase):
                 calls.append((len(body["steps"]), len(json.dumps(body))))
 
         sent = [attempt(token, payload=50_000 if token < 4 else 1) for token in range(1, 101)]
-        with mock.patch("pawl._ledger.Ledger.tick"):
+        # The request to become a workflow gets its answer at once, as from a state of version 7.
+        store = pawl._ledger.Ledger.store
+        plainly = lambda ledger, step, answered: answered(None) if step.get("kind") == "stray" else store(ledger, step, answered)
+        with mock.patch("pawl._ledger.Ledger.tick"), mock.patch("pawl._ledger.Ledger.store", plainly):
             self.start(handler, {"attempts": sent}, refuse=hold, concurrency=100)
             self.outcomes(100)
         counts, sizes = zip(*calls)

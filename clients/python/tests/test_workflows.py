@@ -83,10 +83,6 @@ class StepsTest(WorkflowCase):
         self.assertEqual(status.status, "failed")
         self.assertEqual(self.pawl.client.executions.get(self.pawl.runs(threaded)[-1]["execution_id"])["failed_step"]["attempts"], 3)
 
-    def test_an_error_outside_a_step_is_final(self):
-        status = self.finish(lambda attempt: (self.note("attempt"), down()))
-        self.assertEqual((notes, status.status), (["0 attempt"], "failed"))
-
     def test_a_step_that_shares_its_request_asks_for_the_news(self):
         store = pawl.testing._WatchedAttempt.store
 

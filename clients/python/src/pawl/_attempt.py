@@ -20,8 +20,7 @@ from typing import Any, Literal, NamedTuple, Optional, Protocol, TypeVar, Union,
 from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
-from ._step_errors import StepError
-from ._steps import LARGE_VALUE_MAX_BYTES, Answered, Steps, StepStore, run_now, stored_steps, unreached_warning
+from ._steps import LARGE_VALUE_MAX_BYTES, Answered, StepStore, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -185,7 +184,7 @@ class Attempt:
         self._is_at_most_once: bool = sent.get("at_most_once", False)
         self._sent = sent
         self._store = store
-        self._steps: Steps | None = None
+        self._steps: WorkflowSteps | None = None
         # Where the handler itself runs, and whether it is done.
         self._branch: object = None
         self._loop_thread: int | None = None
@@ -198,8 +197,7 @@ class Attempt:
     @property
     def is_last_attempt(self) -> bool:
         """Whether the run fails for good if this attempt raises. A timeout or a lost worker can end it too, which only on_failure sees."""
-        last = self._sent.get("last_attempt")
-        return self._is_at_most_once or last == "always" or (last is not None and not (self._steps and self._steps.has_stored))
+        return self._steps.is_last_attempt() if self._steps else self._is_at_most_once or self._sent.get("last_attempt") is not None
 
     @property
     def cancelled(self) -> bool:
@@ -220,10 +218,10 @@ class Attempt:
     def step(self, name: str, run: StepFunction, *, output: Any = Any, retry: StepRetry = None, timeout: Duration | None = None) -> Any:
         """Calls `run` and stores its value, unless an earlier attempt did. Returns the value as plain JSON, or read back as `output`.
 
-        If `run` needs an argument, it gets an idempotency key that is the same in every attempt. In a workflow, a step that has used
-        its retries raises StepError. In another job, later attempts get one if you catch the error and go on to another step or a sleep.
+        If `run` needs an argument, it gets an idempotency key that is the same in every attempt. A step that has used its retries
+        raises StepError.
         """
-        return run_now(self._step(name, run, output, True, retry, timeout))
+        return run_now(self._open_steps().step(name, run, output, True, retry, timeout))
 
     @overload
     async def step_async(
@@ -236,20 +234,13 @@ class Attempt:
         self, name: str, run: StepFunction, *, output: Any = Any, retry: StepRetry = None, timeout: Duration | None = None
     ) -> Coroutine[Any, Any, Any]:
         """Like `step`, for an async handler. If `run` returns an awaitable, it is awaited."""
-        self._open_steps().unstarted.add(f'step "{name}"')
-        return self._step(name, run, output, False, retry, timeout)
-
-    def _step(
-        self, name: str, run: StepFunction, output: Any, blocks: bool, retry: StepRetry, timeout: Duration | None
-    ) -> Coroutine[Any, Any, Any]:
-        if retry is None and timeout is None:
-            return self._open_steps().step(name, run, output, blocks)
-        return self._workflow("a step's own retry or timeout").step(name, run, output, blocks, retry, timeout)
+        (steps := self._open_steps()).unstarted.add(f'step "{name}"')
+        return steps.step(name, run, output, False, retry, timeout)
 
     def _workflow(self, what: str) -> WorkflowSteps:
-        if not isinstance(steps := self._open_steps(), WorkflowSteps):
+        if "workflow" not in self._sent:
             raise GiveUp(f"{what} needs define_workflow")
-        return steps
+        return self._open_steps()
 
     @overload
     def sleep(self, seconds: float) -> None: ...
@@ -265,7 +256,7 @@ class Attempt:
         elif isinstance(seconds, (str, timedelta, datetime)):
             raise TypeError('pass a number of seconds, or a name and a duration, like sleep("cooling-off", "3d")')
         else:
-            left = self._steps.seconds_left() if isinstance(self._steps, WorkflowSteps) else seconds
+            left = self._steps.seconds_left() if self._steps is not None else seconds
             self._stopped.wait(max(0, min(seconds, left)))
             self.raise_if_cancelled()
             if left < seconds:
@@ -365,9 +356,9 @@ class Attempt:
         for signal in run.get("signals", []):
             self.signals.setdefault(signal["name"], ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null")))
 
-    def _open_steps(self) -> Steps:
+    def _open_steps(self) -> WorkflowSteps:
         with self._lock:
-            self._steps = self._steps or (WorkflowSteps if "workflow" in self._sent else Steps)(self, self._sent, self._store)
+            self._steps = self._steps or WorkflowSteps(self, self._sent, self._store)
             return self._steps
 
     def _is_stuck(self) -> bool:
@@ -458,13 +449,12 @@ class Attempt:
             return self._ended({"outcome": "declined", "error": _one_line(str(error)), "retry_after": "10s"}, {}, {})
         if was_stopped:
             return self._ended(self._stopped_outcome(), {}, {})
-        if self._steps is not None and self._steps.has_entered and not isinstance(error, GiveUp):
+        if self._steps is not None and self._steps.is_final(error) and not isinstance(error, GiveUp):
             self.log("".join(traceback.format_exception(type(error), error, error.__traceback__)).rstrip())
-            advice = " (in a workflow, raise Retry inside a step)" if isinstance(error, Retry) else ""
-            return self._ended({"error": _describe(error) + advice, "retry": False}, {}, {})
+            return self._ended({"error": _describe(error), "retry": False}, {}, {})
         if isinstance(error, Retry) and not error._counts:
             return self._ended({"outcome": "snoozed", "error": _describe(error), "retry_after": f"{error._after_ms or 1000}ms"}, {}, {})
-        if isinstance(error, GiveUp) or (isinstance(error, StepError) and error._is_final):
+        if isinstance(error, GiveUp):
             return self._ended({"error": _describe(error), "retry": False}, {}, {})
         if isinstance(error, Retry):
             return self._ended({"error": _describe(error)}, {"retry_after": f"{error._after_ms}ms"} if error._after_ms else {}, {})
@@ -476,8 +466,6 @@ class Attempt:
             unsent, self._unsent = self._unsent, {}
         unsent.pop("heartbeat", None)
         unsent.pop("progress", None)
-        if self._steps is not None and "error" in outcome:
-            outcome = {**outcome, "error": outcome["error"] + self._steps.error_note}
         now = time.monotonic()
         fields = {"token": self._token, "duration_ms": round((now - (self._started_at or now)) * 1000), **outcome}
         return Report(self._token, "results", to_json({**fields, **unsent, **extra}), {**fields, **instead})

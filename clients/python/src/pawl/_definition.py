@@ -171,11 +171,11 @@ class JobDefinition(Generic[P, R]):
             except Mismatch as mismatch:
                 raise (Unreadable if self._fields.get("retry", {}).get("invalid", True) else GiveUp)(f"can't read the {mismatch}") from None
             if self._is_workflow:
-                attempt._open_steps().enter_workflow("workflow" in attempt._sent)
+                if "workflow" not in attempt._sent:
+                    raise RuntimeError("this worker hasn't declared the job as a workflow")
+                attempt._open_steps().has_entered = True
             if self._stops_on_failure:
                 attempt._workflow("stop_on_failure").stop_on_failure()
-            elif self._is_workflow and "on_failure" in self._hooks:
-                attempt._workflow("on_failure").has_on_failure = True
             return run(*(payload, attempt)[: len(self._parameters)])
 
         def in_thread(attempt: Attempt) -> Any:

@@ -9,7 +9,7 @@ import asyncio
 import threading
 import time
 from collections import OrderedDict, deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ._attempt import Attempt, Report, StopReason
@@ -17,7 +17,6 @@ from ._caller import to_json
 from ._light_types import LightTypes
 from ._runner import Handler, Runner, log
 from ._steps import Answered
-from ._workflow import WorkflowSteps
 
 REPORTS_MAX = 1000
 # A request can have 1 MiB and 10,000 keys. The rest is for the worker's description.
@@ -118,7 +117,7 @@ class Ledger:
         """Queues progress reports, hands back what has waited too long, and enforces timeouts even without the cluster."""
         now = time.monotonic()
         for attempt in list(self._running.values()):
-            if isinstance(attempt._steps, WorkflowSteps) and (outcome := attempt._steps.abandon_stuck(now)) is not None:
+            if attempt._steps is not None and (outcome := attempt._steps.abandon_stuck(now)) is not None:
                 with self._changed:
                     attempt._is_withdrawn = True
                     attempt._stop("timeout")
@@ -154,7 +153,9 @@ class Ledger:
                 # An attempt's result goes in a later request than its progress, which keeps them in order.
                 must_wait = report.field == "results" and report.token in progressing
                 if chosen and (len(chosen) == most or size > REPORTS_MAX_BYTES or keys > REPORTS_MAX_KEYS or must_wait):
-                    break
+                    # Waits that begin together must share a request, so that the oldest early signal wins.
+                    others = [at for at, each in enumerate([*chosen, report]) if not _is_signal_wait(each)]
+                    return chosen[: others[-1] + 1] if others else chosen
                 chosen.append(report)
                 if report.field == "running":
                     progressing.add(report.token)
@@ -163,6 +164,11 @@ class Ledger:
     def store(self, step: dict[str, Any], answered: Answered) -> None:
         with self._changed:
             self._report(Report(step["token"], "steps", to_json(step), answered=answered))
+
+    def store_together(self, writes: Sequence[tuple[dict[str, Any], Answered]]) -> None:
+        with self._changed:
+            for step, answered in writes:
+                self.store(step, answered)
 
     def confirm(self, count: int, steps: list[dict[str, Any]]) -> None:
         verdicts = iter(steps)
@@ -237,3 +243,7 @@ class Ledger:
             attempt._stop(reason)
             self._runner.cancel(attempt)
             self._overrun_ends[token] = time.monotonic() + OVERRUN_MAX_SECONDS
+
+
+def _is_signal_wait(report: Report) -> bool:
+    return report.field == "steps" and b'"kind":"signal"' in report.text

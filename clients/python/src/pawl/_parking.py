@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import sys
+import threading
 from collections.abc import Collection, Container, Iterable, Iterator
 from contextlib import suppress
 from enum import IntEnum
+from traceback import walk_stack
 from types import FrameType
-from typing import Any
+from typing import Any, Literal
 
 from ._reachability import are_private
 
@@ -111,6 +114,34 @@ class Parking:
             return True
         soon = (each for each in timers if not each.cancelled() and each.when() < loop.time() + self._seconds_left)
         return any(_refers(each._callback, futures, each._args) for each in soon)
+
+
+def current_branch() -> object:
+    """An asyncio task, a call in a thread pool, or a thread."""
+    with suppress(RuntimeError):
+        if (task := asyncio.current_task()) is not None:
+            return task
+    # A pool's thread goes on to the next call after one has failed, so the frame of the call stands for the branch.
+    calls = (frame for frame in _stack() if frame.f_globals.get("__name__") == "concurrent.futures.thread")
+    return next(calls, threading.current_thread())
+
+
+def canceller() -> Literal["timeout", "group", "handler"]:
+    """Who is cancelling a future right now: an expired asyncio.wait_for() or asyncio.timeout(), a task group, or the handler's own code."""
+    for frame in _stack():
+        module, function = _place_of(frame)
+        if (module, function) == ("asyncio.timeouts", "_on_timeout"):
+            return "timeout"
+        # Before Python 3.12, wait_for() also passes on a cancellation of its own task.
+        if (module, function) == ("asyncio.tasks", "wait_for") and (waiter := frame.f_locals.get("waiter")) is not None:
+            return "handler" if waiter.cancelled() else "timeout"
+        if module.startswith(("asyncio.taskgroups", "anyio._backends")):
+            return "group"
+    return "handler"
+
+
+def _stack() -> Iterator[FrameType]:
+    return (frame for frame, _ in walk_stack(sys._getframe(1)))
 
 
 def callbacks_of(future: object) -> list[Any]:

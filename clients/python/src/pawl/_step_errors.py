@@ -24,8 +24,8 @@ _SKIPPED = object()
 class StepError(Exception):
     """A step's stored failure. `name` is the class name of the original error.
 
-    That error's JSON attributes, such as `code`, are attributes of this one, and are also in `fields`. In a workflow, `outcome` is
-    "unknown" if a try timed out, so that the step may have taken effect.
+    That error's JSON attributes, such as `code`, are attributes of this one, and are also in `fields`. `outcome` is
+    "unknown" if a try timed out or was cancelled, so that the step may have taken effect.
     """
 
     _is_final = False

@@ -1,7 +1,7 @@
-"""One attempt of a workflow (docs/http-workers.md). The handler only ever sees outcomes that are in the step log.
+"""The steps and waits of one attempt (docs/http-workers.md). The handler only ever sees outcomes that are in the step log.
 
-In asyncio, the work runs in tasks of its own, so cancelling a call stops nothing, and outcomes arrive in the log's order. The attempt ends
-once the handler can only wait. In a thread, the work runs inline, and a wait without an outcome unwinds that thread.
+The run of a job becomes a workflow at its first call. In asyncio, the work runs in tasks of its own, and outcomes arrive in the log's
+order. The attempt ends once the handler can only wait. In a thread, the work runs inline, and a wait without an outcome unwinds that thread.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ import sys
 import threading
 import time
 import traceback
-import weakref
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -22,14 +21,15 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NoReturn
 
-from ._branches import current_branch, is_timing_out
-from ._calls import Calls, Label, WorkOutcome, text_of
+from ._calls import WORK, Calls, Label, WorkOutcome, listed, text_of
 from ._errors import JobFailed
+from ._held_calls import HeldCalls
 from ._job import Duration, instant
-from ._parking import Activity, Parking
+from ._parking import Activity, Parking, canceller, current_branch
+from ._plain_log import PLAIN_POLICY, PlainLog
 from ._step_errors import error_text, step_error
 from ._step_policy import WAIT_MAX_MS, Policy, milliseconds
-from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, enclosing, stored_steps, takes_key
+from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, _Signal, enclosing, stored_steps, takes_key
 from ._turns import until_loop_idle
 from ._values import decode
 
@@ -40,6 +40,9 @@ POLL_FIRST_SECONDS = 0.05
 POLL_MAX_SECONDS = 1.0
 #: How long a handler may be behind a shared lock or queue before its run is suspended.
 BLOCKED_SECONDS = 5.0
+#: How long other threads must be between steps to count as done, and how long they get to ask for a stored step.
+QUIET_SECONDS = 0.05
+REPLAY_SECONDS = 10.0
 NEAR_DEADLINE_SECONDS = 60.0
 UNASKED_RETRIES_MAX = 3
 REASON_MAX_CHARS = 512
@@ -47,6 +50,9 @@ REASON_MAX_CHARS = 512
 BLOCKED_NOTE = "the handler was suspended behind a lock or queue, and goes on only when a wait ends; take locks inside a step"
 BUSY_NOTE = "the handler was still busy outside a step at its timeout, and goes on only when a wait ends; I/O belongs in steps"
 STUCK_ERROR = "the handler awaited a stopped call; call stop_work outside the tasks that it stops, and use its outcomes"
+
+#: Asks to make a job's run a workflow. A state before version 8 ignores it, and so sends no news.
+PROMOTION = {"kind": "stray", "name": "promotion"}
 
 log = logging.getLogger("pawl")
 
@@ -60,24 +66,13 @@ class ReceivedSignal:
     topic: str
     value: Any
 
-    def __getattribute__(self, name: str) -> Any:
-        if name in ("topic", "value", "__dict__") and (on_read := _on_read.pop(id(self), None)) is not None:
-            on_read()
-        return super().__getattribute__(name)
-
-    def __bool__(self) -> bool:
-        return self.topic is not None
-
-
-#: By the id of a signal that has lost a race. Awaiting its finished task leaves no trace, so only using the signal counts as reading it.
-_on_read: dict[int, Callable[[], None]] = {}
-
 
 class _Try(Flight):
-    def __init__(self, name: str, policy: Policy) -> None:
+    def __init__(self, name: str, policy: Policy, is_last: bool = True) -> None:
         super().__init__(f'step "{name}"')
         self.name = name
         self.policy = policy
+        self.is_last = is_last
         self.started_at = time.monotonic()
         self.timeout_at = self.started_at + policy.timeout_ms / 1000
         self.task: asyncio.Future[Any] | None = None
@@ -88,24 +83,25 @@ class _Try(Flight):
 
 
 class _Outcome(asyncio.Future[dict[str, Any]]):
-    def __init__(self, on_timeout: Callable[[], None]) -> None:
+    def __init__(self, on_cancel: Callable[[], None]) -> None:
         super().__init__()
-        self._on_timeout = on_timeout
+        self._on_cancel = on_cancel
 
     def cancel(self, msg: Any = None) -> bool:
-        if is_timing_out():
-            self._on_timeout()
+        if not self.done():
+            self._on_cancel()
         return super().cancel(msg)
 
 
 class WorkflowSteps(Steps):
     def __init__(self, attempt: StepOwner, sent: dict[str, Any], store: StepStore | None) -> None:
         super().__init__(attempt, sent, store)
-        workflow, now = sent["workflow"], time.monotonic()
-        self._stored = stored_steps({"steps": workflow["outcomes"]})
-        self._job = Policy(workflow["retry"], sent["timeout_ms"])
+        workflow, now = sent.get("workflow") or sent.get("promoted") or {}, time.monotonic()
+        if "workflow" in sent:
+            self._stored = stored_steps({"steps": workflow["outcomes"]})
+        self._job = PLAIN_POLICY
         self._waits: dict[Label, dict[str, Any]] = {}
-        for wait in workflow["waits"]:
+        for wait in workflow.get("waits", ()):
             due_at = now + wait.get("in_ms", WAIT_MAX_MS) / 1000
             self._waits["step" if wait["kind"] == "retry" else wait["kind"], wait["name"]] = {**wait, "due_at": due_at}
         self._count = len(self._stored) + len(self._waits)
@@ -120,7 +116,7 @@ class WorkflowSteps(Steps):
         #: The position after the newest outcome that the handler has got.
         self._given = 0
         self._calls = Calls(self._stored, self._waits)
-        self._stops_on_failure = self.has_on_failure = False
+        self._stops_on_failure = False
         #: The stop that is under way. Until it returns, every other call is stopped as well.
         self._stopping: Label | None = None
         #: The stopped calls whose stop the handler has reached in this attempt.
@@ -130,6 +126,63 @@ class WorkflowSteps(Steps):
         # Nothing can wake these once the run is suspended, and asyncio logs an error for each that isn't cancelled.
         self._stranded: list[asyncio.Task[Any]] = []
         self._timed_out: list[Label] = []
+        self._held = HeldCalls()
+        #: The tasks that work for the async calls, and what ends a step's backoff early.
+        self._workers: dict[Label, asyncio.Task[None]] = {}
+        self._backoffs: dict[Label, asyncio.Event] = {}
+        #: What Pawl has said about the descendants since the handler's last call or outcome.
+        self._is_family_at_work: bool | None = None
+        #: These count the calls and outcomes, and how often the reactions in threads were let go.
+        self._activity = self._releases = 0
+        self._promotion: _Signal | None = None
+        self._plain: PlainLog | None = None
+        #: With the protocol of plain steps, the error of a step that gets another try in the next attempt.
+        self.unstored_error: BaseException | None = None
+        #: The handler of a declared workflow has begun.
+        self.has_entered = False
+        self._last_attempt: str | None = "always" if attempt._is_at_most_once else sent.get("last_attempt")
+        #: Whether Pawl's state has version 8, which makes a retry safe, and knows of resting families and stopped children.
+        self._is_current = False
+        if workflow:
+            self._adopt(workflow, sent["timeout_ms"])
+
+    def _adopt(self, workflow: dict[str, Any], timeout_ms: int) -> None:
+        self._job, self._is_current = Policy(workflow["retry"], timeout_ms), "failures" in workflow
+        if self._is_current and (attempts := workflow["retry"]["max_attempts"]) > 1 and not self._attempt._is_at_most_once:
+            self._last_attempt = "unless_step" if workflow["failures"] + 1 >= attempts else None
+        self._held.unasked = self._calls.unasked_work() if workflow.get("must_replay") else set()
+
+    async def _until_promoted(self, blocks: bool) -> None:
+        if self._held.unasked is not None or self._promotion is None:
+            return
+        with self._flying(Flight("promotion")):
+            await self._promotion.wait(blocks)
+        self._attempt.raise_if_cancelled()
+        with self._lock:
+            if self._held.unasked is not None:
+                return
+            if not (news := self._promotion.news):
+                self._plain, self._held.unasked = PlainLog(), set()
+                return
+            self._adopt(news["promoted"], news["promoted"]["timeout_ms"])
+            self._hear(news)
+            self._renew_deadline()
+
+    def is_last_attempt(self) -> bool:
+        """Whether an error would be final: in a step, its own. Elsewhere, a step's failure that the handler has got counts too."""
+        own = enclosing.get()
+        return own.is_last if isinstance(own, _Try) and own.is_running else self._last_attempt is not None or bool(self._faults)
+
+    def is_final(self, error: BaseException) -> bool:
+        """A retry would only replay a stored failure."""
+        return (self.has_entered and not self._is_current) or (error is not self.unstored_error and self.fault_of(error) is not None)
+
+    def _failed(self, error: Exception, name: str, blocks: bool) -> Exception:
+        with self._lock:
+            self._faults[id(error)] = (error, name)
+            # The handler's own thread may be waiting for this one.
+            self._held.note_failure(*((current_branch(), self._attempt._branch) if blocks else (None,)))
+        return error
 
     async def step(
         self, name: str, run: Callable[..., Any], output: Any, blocks: bool,
@@ -138,7 +191,9 @@ class WorkflowSteps(Steps):
         def prepare() -> Begin:
             if not callable(run):
                 raise TypeError(f"needs a function, such as a lambda; got {type(run).__name__}")
-            return partial(self._try_until_stored, name, run, self._job.but(retry, timeout), blocks)
+            self._job.but(retry, timeout)
+            # The job's own policy may still be on its way.
+            return lambda: self._try_until_stored(name, run, output, self._job.but(retry, timeout), blocks)
 
         outcome = await self._ask("step", name, blocks, prepare)
         with self._checking("step", name):
@@ -146,8 +201,7 @@ class WorkflowSteps(Steps):
             if outcome["kind"] == "step":
                 return decode(output, value, "value")
             error = step_error(name, value)
-        self._faults[id(error)] = (error, {"name": name}, False)
-        raise error
+        raise self._failed(error, name, blocks)
 
     async def sleep(self, name: str, wake: Duration | datetime, blocks: bool) -> None:
         await self._ask("sleep", name, blocks, lambda: partial(self._open, {"kind": "sleep", "name": name, **_deadline(wake)}, blocks))
@@ -160,13 +214,7 @@ class WorkflowSteps(Steps):
             return partial(self._open, {"kind": "signal", "name": name, "topics": topics, **_deadline(timeout, "timeout")}, blocks)
 
         signal = json.loads((await self._ask("signal", name, blocks, prepare))["value"] or "null")
-        if signal is None:
-            return None
-        received = ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null"))
-        if ("signal", name) in self._calls.outrun:
-            _on_read[id(received)] = partial(self._calls.outrun.discard, ("signal", name))
-            weakref.finalize(received, partial(_on_read.pop, id(received), None))
-        return received
+        return None if signal is None else ReceivedSignal(signal["topic"], json.loads(signal["value"] or "null"))
 
     async def call(
         self, name: str, describe: Callable[[], str], read: Callable[[object], Any] | None, deadline: Duration | datetime | None, blocks: bool
@@ -182,8 +230,7 @@ class WorkflowSteps(Steps):
             # As the parent's error, a bare "cancelled" would seem to be about the parent.
             about = None if status == "failed" and end.get("error") else f"the child {end['job_id']} ended as {status}"
             error = JobFailed(": ".join(filter(None, [about, end.get("error")])), end["job_id"], status, end.get("execution_id"))
-            self._faults[id(error)] = (error, {"name": name}, False)
-            raise error
+            raise self._failed(error, name, blocks)
         # The child has done its work, so an `except` must not compensate for it.
         with self._checking("call", name):
             if read is not None and "result_omitted" in end:
@@ -205,6 +252,7 @@ class WorkflowSteps(Steps):
             stops = self._calls.stop_open(self._stopping, (each.name for each in self._in_flight() if isinstance(each, _Try)))
             self._dropped |= self._calls.after.keys() & self._calls.stopped.keys()
             self._has_dropped.notify_all()
+            self._held.cancelled.clear()
         for label in [*self._pending]:
             self._pending.pop(label).cancel()
         await self._ask("sleep", name, blocks, lambda: partial(self._open, {"kind": "sleep", "name": name, "stops": stops}, blocks))
@@ -217,10 +265,7 @@ class WorkflowSteps(Steps):
         with self._lock:
             self._stopping = None
             self._given = max(self._stored[label]["position"] + 1 for label in self._calls.after if label in self._stored)
-            outcomes, advice = self._calls.outcomes(), self._calls.late_successes()
-        if advice is not None:
-            self._attempt._advise(advice)
-        return outcomes
+            return self._calls.outcomes()
 
     def _drop(self, blocks: bool) -> NoReturn:
         raise (AttemptOver if blocks else asyncio.CancelledError)("the call was stopped")
@@ -231,7 +276,7 @@ class WorkflowSteps(Steps):
             with self._has_dropped:
                 self._has_dropped.wait_for(lambda: label in self._dropped, POLL_MAX_SECONDS)
         elif label not in self._dropped:
-            await self._in_background(label, partial(asyncio.sleep, 0))
+            await self._in_background(label, partial(asyncio.sleep, 0), is_reaction=False)
         self._drop(blocks)
 
     @contextmanager
@@ -257,8 +302,11 @@ class WorkflowSteps(Steps):
             if self._stopping not in (None, label):
                 calls.stopped.setdefault(label, {})
                 self._dropped.add(label)
-            if kind == "signal":
-                calls.listeners[label] = current_branch()
+            thread = current_branch() if blocks else None
+            is_reaction = self._held.note_call(label, thread, self.fault_of(sys.exc_info()[1]) is not None) and label not in self._waits
+            self._note_activity()
+            if self._held.unasked is None and self._promotion is None:
+                self._promotion = self._send({**PROMOTION, "seen": len(self._stored)})
             outcome = self._stored.get((kind, name))
             if outcome is None and (kind, name) not in self._waits:
                 self._count_call(what)
@@ -267,17 +315,69 @@ class WorkflowSteps(Steps):
         if outcome is None:
             with self._checking(kind, name):
                 begin = prepare()
-            outcome = await (self._inline if blocks else self._in_background)((kind, name), begin)
-        await self._take_turn(outcome, blocks)
+            outcome = await (self._inline if blocks else self._in_background)(label, begin, is_reaction)
+        if not blocks:
+            # A task that will ask for an open call must get to run, or cancelling it would stop nothing.
+            is_alone = not any(each[0] in WORK and each not in calls.after for each in self._waits)
+            await self._turns.wait(outcome["position"], is_alone and current_branch() is self._attempt._branch)
+            if self._attempt._has_returned:
+                self._drop(blocks)
         self._raise_if_over()
         with self._lock:
             if label in calls.stopped:
                 self._drop(blocks)
             self._given, self._blocked_since = max(self._given, outcome["position"] + 1), None
-            calls.note_return(label, current_branch())
+            calls.returned.add(label)
+            self._held.note_outcome(label, thread)
+            self._note_activity()
         return outcome
 
-    async def _inline(self, label: Label, begin: Begin) -> dict[str, Any]:
+    def _note_activity(self) -> None:
+        self._activity += 1
+        self._is_family_at_work = None
+
+    def _until_threads_rest(self, seconds: float, is_over: Callable[[], bool]) -> None:
+        """Python can't tell whether a thread is on its way to a step, so this waits until none has been near one for a while."""
+        with self._has_dropped:
+            seen, since = self._activity, time.monotonic()
+            while not is_over() and time.monotonic() < since + seconds:
+                self._has_dropped.wait(QUIET_SECONDS)
+                self._raise_if_over()
+                if self._flights or seen != self._activity:
+                    seen, since = self._activity, time.monotonic()
+
+    async def _may_react(self, blocks: bool) -> bool:
+        """Ask once no step is in flight."""
+        with self._lock:
+            begun = [label for label in self._waits if label in self._calls.after and label not in self._calls.stopped]
+            has_children = any(kind == "call" for kind, _ in [*self._stored, *self._waits])
+        if any(label[0] == "step" and label not in self._held.waiting for label in begun):
+            return False
+        while has_children and self._is_current and self._is_family_at_work is None:
+            seen = self._activity
+            is_at_work = (await self._sync({}, blocks)).get("family_at_work", False)
+            if not blocks:
+                await until_loop_idle()
+                if seen != self._activity or self._flights:
+                    return False
+            self._is_family_at_work = is_at_work
+        return not self._is_family_at_work
+
+    async def _inline(self, label: Label, begin: Begin, is_reaction: bool) -> dict[str, Any]:
+        await self._until_promoted(blocks=True)
+        if self._held.unasked:
+            self._until_threads_rest(POLL_MAX_SECONDS if self._attempt._runs_alone else REPLAY_SECONDS, lambda: not self._held.unasked)
+            if self._held.unasked:
+                self._fail(self._replay_problem())
+        if is_reaction:
+            releases = self._releases
+            if any(each is not self._attempt._branch for each in self._branches):
+                self._until_threads_rest(QUIET_SECONDS, lambda: releases != self._releases or label in self._calls.stopped)
+            if releases == self._releases and label not in self._calls.stopped and not await self._may_react(blocks=True):
+                with self._lock:
+                    self._unwind()
+            self._releases = max(self._releases, releases + 1)
+            await self._store_plain_failures(blocks=True)
         await begin()
         with self._lock:
             return self._stored.get(label) or (self._drop(True) if label in self._calls.stopped else self._unwind())
@@ -292,18 +392,61 @@ class WorkflowSteps(Steps):
         if self._unwound and current_branch() in (*self._unwound, self._attempt._branch):
             self._unwind()
 
-    async def _in_background(self, label: Label, begin: Begin) -> dict[str, Any]:
+    async def _in_background(self, label: Label, begin: Begin, is_reaction: bool) -> dict[str, Any]:
         async def work() -> None:
-            with suppress(AttemptOver):
+            await self._until_promoted(blocks=False)
+            if is_reaction or not self._held.is_free(label):
+                self._notify()
+                await self._held.wait(label, is_reaction)
+            if is_reaction:
+                await self._store_plain_failures(blocks=False)
+            if label not in self._stored:
                 await begin()
-            self._notify()
 
-        outcome = self._pending[label] = _Outcome(lambda: self._timed_out.append(label))
-        self._tasks.add(task := asyncio.create_task(work()))
-        task.add_done_callback(self._tasks.discard)
+        outcome = self._pending[label] = _Outcome(partial(self._note_cancel, label))
+        self._workers[label] = self._spawn(work)
         if self._watcher is None:
             self._changed, self._watcher = asyncio.Event(), asyncio.create_task(self._watch())
         return await outcome
+
+    def _spawn(self, work: Begin) -> asyncio.Task[None]:
+        async def run() -> None:
+            try:
+                await work()
+            except AttemptOver:
+                pass
+            except BaseException:
+                if self._attempt._reason is None:
+                    raise
+            self._notify()
+
+        self._tasks.add(task := asyncio.create_task(run()))
+        task.add_done_callback(self._tasks.discard)
+        return task
+
+    def _note_cancel(self, label: Label) -> None:
+        """A task group cancels its tasks when one fails. That cuts no try short, and stops no child, so that the run can be resumed."""
+        if (who := canceller()) == "timeout":
+            return self._timed_out.append(label)
+        if self._ending or self._attempt._reason is not None or self._attempt._has_returned or label in self._calls.stopped:
+            return
+        if label[0] == "step":
+            self._held.cancelled.add(label)
+            if label in self._backoffs:
+                self._backoffs[label].set()
+            for each in self._running_tries() if who == "handler" else ():
+                if each.name == label[1] and each.task is not None:
+                    each.task.cancel()
+        elif label[0] == "call" and who == "handler" and self._is_current:
+            self._held.cancelled.add(label)
+            self._spawn(partial(self._stop_child, label))
+
+    async def _stop_child(self, label: Label) -> None:
+        await asyncio.wait([self._workers[label]])
+        if label not in self._waits:
+            return self._held.cancelled.discard(label)
+        with self._flying(Flight("a stop")):
+            await self._sync({"kind": "call", "name": label[1], "for_ms": 0}, blocks=False)
 
     @contextmanager
     def _flying(self, flight: Flight) -> Iterator[None]:
@@ -334,32 +477,54 @@ class WorkflowSteps(Steps):
         label = (wait["kind"], wait["name"])
         if label in self._waits or label in self._calls.stopped:
             return self._calls.compare_topics(label, wait.get("topics", []))
+        if label in self._held.cancelled:
+            return
+        if wait["kind"] == "signal" and not blocks and self._together is None:
+            # Of the waits in one request, the oldest early signal wins.
+            self._together = []
+            self._spawn(self._send_together)
         left_ms = wait["until_ms"] - time.time() * 1000 if "until_ms" in wait else wait.get("for_ms", WAIT_MAX_MS)
         self._waits[label] = {**wait, "due_at": time.monotonic() + left_ms / 1000}
         with self._flying(Flight("a wait")):
             await self._have_room(blocks)
             await self._sync({**wait, "after": self._calls.after[label]}, blocks)
 
-    async def _try_until_stored(self, name: str, run: Callable[..., Any], policy: Policy, blocks: bool) -> None:
-        while ("step", name) not in self._stored:
-            left = self._waits.get(("step", name), {}).get("due_at", 0) - time.monotonic()
-            if left > 0 and blocks:
-                return
-            if left > 0:
-                await asyncio.sleep(left)
+    async def _try_until_stored(self, name: str, run: Callable[..., Any], output: Any, policy: Policy, blocks: bool) -> None:
+        label = ("step", name)
+        while label not in self._stored:
+            left = self._waits.get(label, {}).get("due_at", 0) - time.monotonic()
+            if left > 0 and label not in self._held.cancelled:
+                if blocks:
+                    return
+                event = self._backoffs[label] = asyncio.Event()
+                timer = asyncio.get_running_loop().call_later(left, event.set)
+                try:
+                    await event.wait()
+                finally:
+                    timer.cancel()
             with self._flying(Flight("room")):
                 await self._have_room(blocks)
-            self._is_handed_back = self._is_handed_back or getattr(self._store, "is_leaving", False)
-            if self._ending or self._is_handed_back or (self._attempt._has_returned and ("step", name) in self._waits):
+            self._is_handed_back = self._is_handed_back or (self._plain is None and getattr(self._store, "is_leaving", False))
+            before = self._waits.get(label, {})
+            if label in self._held.cancelled and not self._ending:
+                with self._flying(own := _Try(name, policy)):
+                    own.is_running = False
+                    error = error_text(asyncio.CancelledError(f"{own.what} was cancelled"), before.get("tries"), before.get("unknown", False))
+                    await self._sync(self._record(own, {"value": error, "failed": True}), blocks)
                 return
-            with self._flying(own := _Try(name, policy)):
-                if ("step", name) in self._calls.stopped:
+            if self._ending or self._is_handed_back or (self._attempt._has_returned and before):
+                return
+            if self._plain is not None and self._last_attempt is not None:
+                policy = policy.but({"attempts": 1}, None)
+            is_last = self._attempt._is_at_most_once or before.get("tries", 0) + 1 >= policy.retry["max_attempts"]
+            with self._flying(own := _Try(name, policy, is_last)):
+                if label in self._calls.stopped:
                     return
-                await self._try_once(own, run, blocks)
+                await self._try_once(own, run, output, blocks)
 
-    async def _try_once(self, own: _Try, run: Callable[..., Any], blocks: bool) -> None:
+    async def _try_once(self, own: _Try, run: Callable[..., Any], output: Any, blocks: bool) -> None:
         self._renew_deadline()
-        if own.timeout_at > self._covered_until + SLACK_SECONDS:
+        if self._plain is None and own.timeout_at > self._covered_until + SLACK_SECONDS:
             self._send(self._sync_fields())
         outside, error = enclosing.set(own), None
         self.running[own] = own.name, time.monotonic()
@@ -377,7 +542,7 @@ class WorkflowSteps(Steps):
             self._renew_deadline()
         if own.has_nested or was_abandoned or (error is not None and self._attempt.cancelled):
             raise AttemptOver("the attempt has ended")
-        record = self._failure(own, error) if error is not None else {"value": self._text_of(value, own.what).decode()}
+        record = self._failure(own, error) if error is not None else {"value": self._text_of(value, output, own.what).decode()}
         await self._sync(self._record(own, record), blocks)
 
     async def _within_timeout(self, own: _Try, work: Any) -> Any:
@@ -402,10 +567,13 @@ class WorkflowSteps(Steps):
         is_timeout = time.monotonic() >= own.timeout_at
         trace = "".join(traceback.format_exception(type(error), error, error.__traceback__)).rstrip()
         self._attempt.log(f"warn {own.what} failed\n{trace}")
-        error, is_unknown = own.timeout_error() if is_timeout else error, is_timeout or before.get("unknown", False)
+        is_cut_short = is_timeout or (own.task is not None and own.task.cancelled())
+        error, is_unknown = own.timeout_error() if is_timeout else error, is_cut_short or before.get("unknown", False)
         tries, for_ms = own.policy.after_failure(before.get("tries", 0), error)
-        if for_ms is None or self._attempt._is_at_most_once or ("step", own.name) in self._calls.stopped:
+        if for_ms is None or self._attempt._is_at_most_once or ("step", own.name) in {*self._calls.stopped, *self._held.cancelled}:
             return {"value": error_text(error, max(1, tries), is_unknown), "failed": True}
+        if self._plain is not None:
+            self._plain.errors[own.name], for_ms = error, WAIT_MAX_MS
         backoff = {"kind": "retry", "tries": tries, "unknown": is_unknown, "for_ms": for_ms}
         self._waits["step", own.name] = {**backoff, "due_at": time.monotonic() + for_ms / 1000}
         stored = json.loads(error_text(error))
@@ -416,6 +584,8 @@ class WorkflowSteps(Steps):
         return [each for each in self._in_flight() if isinstance(each, _Try) and each.is_running]
 
     def _renew_deadline(self) -> None:
+        if self._plain is not None:
+            return
         ends = [each.timeout_at for each in self._running_tries()]
         self._attempt._overrun = OVERRUN_SECONDS + SLACK_SECONDS if ends else 0
         self._attempt.deadline = max(ends, default=time.monotonic() + self._job.timeout_ms / 1000)
@@ -428,11 +598,11 @@ class WorkflowSteps(Steps):
         """Python can't stop a thread. So a try that outlasts its timeout by far is stored as failed, and another attempt takes over."""
         with self._lock:
             # The handler may be waiting for a thread that a wait has unwound.
-            if self._unwound and not (self._flights or self._ending or self._attempt._has_returned) and now >= self._attempt.deadline:
+            if self._unwound and not (self._plain or self._flights or self._ending or self._attempt._has_returned) and now >= self._attempt.deadline:
                 self._ending = self._suspension(BUSY_NOTE)
                 return self._ending
             tries = self._running_tries()
-            if not tries or self._watcher is not None or any(now < each.timeout_at + OVERRUN_SECONDS for each in tries):
+            if not tries or self._watcher or self._plain or any(now < each.timeout_at + OVERRUN_SECONDS for each in tries):
                 return None
             for each in tries:
                 each.is_running = False
@@ -448,27 +618,62 @@ class WorkflowSteps(Steps):
         option = {"stop_on_failure": True} if self._stops_on_failure else {}
         return {"seen": len(self._stored), "timeout_ms": round((until - now) * 1000), **option}
 
-    async def _sync(self, write: dict[str, Any], blocks: bool) -> None:
-        """Sends a write, and takes in the outcomes that come back."""
+    async def _sync(self, write: dict[str, Any], blocks: bool) -> dict[str, Any]:
+        """Sends a write, takes in the outcomes that come back, and returns the last news."""
+        if self._plain is not None:
+            await self._sync_plainly(self._plain, write, blocks)
+            return {}
         while True:
             await (answer := self._send({**write, **self._sync_fields()})).wait(blocks)
             self._attempt.raise_if_cancelled()
+            if "value" in write and "kind" not in write:
+                self._regain_retries()
             news, write = answer.news, {}
             # Of the writes that share a request, only the last one gets the news.
-            if not news:
-                continue
-            with self._lock:
-                if news.get("cancelled"):
-                    self._ending = self._ending or self._suspension()
-                for outcome in news["outcomes"][len(self._stored) - news["from"] :]:
-                    self._add_outcome(outcome)
-                if len(self._stored) >= news["count"]:
-                    return
+            if news and self._hear(news):
+                return news
+
+    def _hear(self, news: dict[str, Any]) -> bool:
+        """Returns whether the attempt now has all outcomes."""
+        with self._lock:
+            if news.get("cancelled"):
+                self._ending = self._ending or {"outcome": "snoozed", "seen": len(self._stored)}
+            for outcome in news["outcomes"][len(self._stored) - news["from"] :]:
+                self._add_outcome(outcome)
+            return bool(len(self._stored) >= news["count"])
+
+    def _regain_retries(self) -> None:
+        if self._last_attempt == "unless_step":
+            self._last_attempt = None
+
+    async def _sync_plainly(self, plain: PlainLog, write: dict[str, Any], blocks: bool) -> None:
+        if write.get("kind") == "sleep":
+            plain.sleeps.append(write)
+        if "kind" in write or not write:
+            return
+        record = {name: value for name, value in write.items() if name != "after"}
+        if write.get("failed"):
+            plain.errors.pop(write["name"], None)
+            plain.failures.append(record)
+        else:
+            await self._send(record).wait(blocks)
+            self._attempt.raise_if_cancelled()
+            self._regain_retries()
+        with self._lock:
+            self._add_outcome({"name": write["name"], "kind": "failure" if write.get("failed") else "step"})
+
+    async def _store_plain_failures(self, blocks: bool) -> None:
+        while self._plain is not None and self._plain.failures:
+            with self._flying(Flight("a failure")):
+                await self._send(self._plain.failures.pop(0)).wait(blocks)
+            self._attempt.raise_if_cancelled()
+            self._regain_retries()
 
     def _add_outcome(self, outcome: dict[str, Any]) -> None:
         label = ("step" if outcome["kind"] == "failure" else outcome["kind"], outcome["name"])
         stored = self._stored[label] = {"value": self._values.pop(label, ""), **outcome, "position": len(self._stored)}
         self._waits.pop(label, None)
+        self._held.cancelled.discard(label)
         if label in self._calls.stopped:
             return
         if (asked := self._pending.pop(label, None)) is not None and not asked.done() and self._ending is None:
@@ -481,14 +686,22 @@ class WorkflowSteps(Steps):
         with suppress(AttemptOver):
             while True:
                 self._changed.clear()
-                awaited = [wait for label, wait in self._waits.items() if label in self._pending and not self._pending[label].done()]
-                is_timed = awaited or self._ending or self._is_handed_back or not self._calls.stopped.keys().isdisjoint(self._pending)
+                self._held.release(with_reactions=False)
+                asked = {label for label, outcome in self._pending.items() if not outcome.done()} | self._held.cancelled
+                awaited = [wait for label, wait in self._waits.items() if label in asked]
+                is_stopping = not self._calls.stopped.keys().isdisjoint(self._pending)
+                is_timed = awaited or self._ending or self._is_handed_back or self._held.waiting or is_stopping
                 if not self._running_tries():
                     # This leaves time to suspend instead of timing out.
                     self._attempt._overrun = SLACK_SECONDS if awaited else 0
                 if is_timed and not self._flights:
                     await until_loop_idle()
                     is_idle = not (self._flights or self._turns.is_busy)
+                    if is_idle and self._held.waiting and not self._ending:
+                        seen = self._activity
+                        has_reactions = not self._held.unasked and any(is_reaction for _, is_reaction in self._held.waiting.values())
+                        if self._held.release(has_reactions and await self._may_react(blocks=False)) or seen != self._activity or self._flights:
+                            continue
                     if is_idle and (ending := self._ending or self._idle_ending(root)):
                         self._ending = ending
                         root.cancel()
@@ -531,7 +744,14 @@ class WorkflowSteps(Steps):
         self._attempt.heartbeat()
         return self._suspension(BLOCKED_NOTE) if seconds_left <= 0 or now >= self._blocked_since + BLOCKED_SECONDS else None
 
+    def _replay_problem(self) -> str:
+        """The handler has taken another way than the attempt that failed, which may have undone the run's work in an `except`."""
+        problem = f"after an error outside a step, the retry didn't ask for {listed(sorted(self._held.unasked or ()))} again"
+        return f"{problem}, so it can't safely go on; keep whatever can fail in steps"
+
     def _suspension(self, note: str | None = None) -> dict[str, Any]:
+        if self._held.unasked:
+            return {"error": self._replay_problem(), "retry": False}
         retries = {label for label, wait in self._waits.items() if wait["kind"] == "retry"}
         if len(unasked := retries - self._used) >= UNASKED_RETRIES_MAX and retries & self._used:
             problem = f"""{len(unasked)} steps that failed, such as step "{min(unasked)[1]}", weren't called again"""
@@ -541,16 +761,17 @@ class WorkflowSteps(Steps):
             log.warning("run %s: %s", self._attempt.execution_id, note)
             self._attempt.log(f"warn {note}")
             own = {"note": note}
-        return {"outcome": "snoozed", "seen": len(self._stored), **own, **self._attempt._last_progress}
+        rest = {"awaits_rest": True} if self._is_family_at_work else {}
+        return {"outcome": "snoozed", "seen": len(self._stored), **own, **rest, **self._attempt._last_progress}
 
     def warning(self) -> str | None:
-        for label in self._calls.possibly_unread():
-            log.warning("run %s: %s lost a race, and may be unread; use `on` and `timeout`", self._attempt.execution_id, text_of(label))
         return super().warning() or next(self._calls.left_behind(), None)
 
     async def finish(self, error: BaseException | None, blocks: bool) -> dict[str, Any] | None:
         if self._watcher is not None:
             self._watcher.cancel()
+        with suppress(BaseException):
+            await self._until_promoted(blocks)
         give_up_at = float("inf")
         while (flights := self._in_flight()) and time.monotonic() < give_up_at:
             if blocks:
@@ -569,15 +790,23 @@ class WorkflowSteps(Steps):
         if self._attempt.cancelled and "error" not in (self._ending or {}):
             return self._attempt._stopped_outcome()
         has_failed = isinstance(error, Exception) and self._attempt._branch not in self._unwound
-        is_final = "error" in self._ending if self._ending else has_failed
-        if self.has_on_failure and is_final and (advice := self._calls.children_beside_hook()) is not None:
-            self._attempt._advise(advice)
         if self._stops_on_failure and has_failed:
             # The run's earlier writes may come from code without the option.
             self._send(self._sync_fields())
         if self._calls.stopped and isinstance(error, (asyncio.CancelledError, AttemptOver)) and not self._unwound:
             return self._ending or {"error": STUCK_ERROR, "retry": False}
-        return self._ending or (self._suspension(self._calls.mismatch()) if self._unwound and not has_failed else None)
+        ending = self._ending or (self._suspension(self._calls.mismatch()) if self._unwound and not has_failed else None)
+        if ending is None and error is None and self._held.unasked:
+            return {"error": self._replay_problem(), "retry": False}
+        return self._end_plainly(self._plain) if self._plain is not None and "seen" in (ending or {}) else ending
+
+    def _end_plainly(self, plain: PlainLog) -> dict[str, Any] | None:
+        for name, error in plain.errors.items():
+            self._faults[id(error)], self.unstored_error = (error, name), error
+            return None
+        for failure in plain.failures:
+            self._send(failure)
+        return plain.snooze()
 
 
 def _deadline(wake: Duration | datetime, field: str = "duration") -> dict[str, int]:

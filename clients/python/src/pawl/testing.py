@@ -12,7 +12,7 @@ import os
 import shlex
 import subprocess
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, suppress
 from datetime import datetime, timezone
 from email.message import Message
@@ -20,7 +20,6 @@ from types import SimpleNamespace
 from typing import IO, Any, NoReturn, cast
 
 from ._attempt import Attempt, Cancelled
-from ._branches import current_branch
 from ._caller import Call, Caller, T, _headers_of, _target_of
 from ._client import Client
 from ._connections import Response
@@ -28,6 +27,7 @@ from ._definition import Around, handlers_of
 from ._errors import Rejected, failure_of, invalid
 from ._job import Duration, instant, to_timedelta
 from ._library import AnyJob, Pawl
+from ._parking import current_branch
 from ._results import OnProgress, read_outcome
 from ._routes import Routes
 from ._runner import await_handler, call_handler, is_async, own_loop
@@ -43,8 +43,8 @@ _CAUGHT = (Exception, SystemExit, asyncio.CancelledError, Cancelled, AttemptOver
 class TestPawl(Pawl):
     """Stands in for `connect()`. Jobs run during `advance()`, one at a time. `result()` also runs what is due, but doesn't skip ahead.
 
-    `jobs` are the definitions to run, and `now` is where the clock starts. `set_time` gets the time whenever it changes.
-    It starts `pawl` from your PATH, or the command in PAWL_TEST_COMMAND. Use it in a `with` block, or call `close()`.
+    `jobs` are the definitions to run, on a worker with `tags`, and `now` is where the clock starts. `set_time` gets the time whenever it
+    changes. It starts `pawl` from your PATH, or the command in PAWL_TEST_COMMAND. Use it in a `with` block, or call `close()`.
     """
 
     # This keeps pytest from collecting it as a test.
@@ -52,7 +52,7 @@ class TestPawl(Pawl):
 
     def __init__(
         self, jobs: Iterable[AnyJob], *, now: datetime | str | None = None, around: Around | None = None, namespace: str = "default",
-        seed: int = 1, set_time: Callable[[datetime], object] | None = None,
+        seed: int = 1, set_time: Callable[[datetime], object] | None = None, tags: Iterable[str] = (),
     ) -> None:
         jobs = list(jobs)
         super().__init__(_PipedClient(self._ask), namespace=namespace)
@@ -62,12 +62,11 @@ class TestPawl(Pawl):
         self._watched: dict[str, OnProgress | None] = {}
         self._pipe_lock = threading.Lock()
         self._clock_lock = threading.Lock()
-        tags = sorted({tag for job in jobs for tag in job._fields.get("placement", {}).get("tags", ())})
         with ExitStack() as stack:
             self._loop = stack.enter_context(own_loop()) if any(map(is_async, self._handlers.values())) else None
             self._input, self._output = _start(stack)
             start = _text(now or datetime.now(timezone.utc))
-            self._ask({"start": {"now": start, "types": list(self._handlers), "tags": tags, "seed": seed}})
+            self._ask({"start": {"now": start, "types": list(self._handlers), "tags": list(tags), "seed": seed}})
             self._resources = stack.pop_all()
 
     def now(self) -> datetime:
@@ -116,7 +115,7 @@ class TestPawl(Pawl):
                 self._watched.pop(job_id, None)
         outcome = read_outcome(self.client._caller.json, job_id, receipt)
         if not outcome["done"]:
-            advice = "If it runs later or waits for a retry, call advance(). Its definition must be in test_pawl's jobs"
+            advice = "If it runs later or waits for a retry, call advance(). Its definition must be in test_pawl's jobs, and its tags in tags"
             raise TimeoutError(f"{job_id} hasn't finished, and the clock stands still. {advice}")
         return outcome
 
@@ -184,10 +183,14 @@ class _WatchedAttempt(Attempt):
         self._ask = ask
 
     def store(self, step: dict[str, Any], answered: Answered) -> None:
-        [verdict] = self._ask({"steps": [{**step, "duration_ms": 0}]})["steps"]
-        answered(None if verdict["stored"] else verdict["error"], verdict.get("news"))
-        if not verdict["stored"]:
-            self._stop("cancelled")
+        self.store_together([(step, answered)])
+
+    def store_together(self, writes: Sequence[tuple[dict[str, Any], Answered]]) -> None:
+        verdicts = self._ask({"steps": [{**step, "duration_ms": 0} for step, _ in writes]})["steps"]
+        for (_, answered), verdict in zip(writes, verdicts):
+            answered(None if verdict["stored"] else verdict["error"], verdict.get("news"))
+            if not verdict["stored"]:
+                self._stop("cancelled")
 
     def progress(self, value: Any) -> None:
         super().progress(value)
