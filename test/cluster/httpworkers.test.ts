@@ -157,6 +157,7 @@ test("the member enforces timeouts, and heartbeats hold off only the heartbeat t
     return verdict.kind === "taken" ? verdict.cancel.length : -1;
   });
   assert.deepEqual([cancelled[0], cancelled[4], cancelled[7]], [0, 1, 2]);
+  cluster.call({ newest: beating, results: [silent, beating].map((token) => ({ token, outcome: "interrupted" as const })) });
   assert.deepEqual(cluster.endings, ["failed", "failed"]);
 });
 

@@ -73,7 +73,7 @@ test("a payload that `input` refuses still reaches onFailure, and a forged hook 
   await using pawl = await testPawl({ jobs: [remind], strict: true });
   await pawl.enqueue(defineJob<string>("remind"), "tomorrow");
   const forged = await pawl.enqueue(defineJob<object>("remind~onFailure"), { payload: "forged", steps: [], inputs: {} });
-  await pawl.advance();
+  await pawl.advance("11m");
   assert.deepEqual(payloads, ["tomorrow"]);
   assert.match((await pawl.status(forged)).error ?? "", /only Pawl creates/);
 });

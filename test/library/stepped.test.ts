@@ -72,11 +72,9 @@ test("result() follows retries and progress, whatever `around` returns or swallo
   await Promise.all([assert.rejects(job.result({ timeout: "59s" }), { code: "timeout" }), pawl.advance("2m")]);
   assert.deepEqual([await result, seen], [1970, [1, 2]]);
   const misfit = await pawl.enqueue(defineJob<object>("year"), {});
-  await assert.rejects(misfit.result(), { name: "JobFailed", status: "failed", message: /^payload.when: expected a date/ });
-  assert.deepEqual(
-    (await pawl.runs(year)).map(({ attempt }) => attempt),
-    [2, 1],
-  );
+  await pawl.advance("11m");
+  await assert.rejects(misfit.result(), { name: "JobFailed", status: "failed", message: /^can't read the payload.when: expected a date/ });
+  assert.equal((await pawl.runs(year))[0]?.attempt, 2);
 });
 
 test("result() says why there is none", async () => {

@@ -240,7 +240,8 @@ test("steps of several runs share a call, which leaves at once and is repeated u
   };
   const { cluster } = await withPlainSteps([run, run]);
   const [first, ...others] = (await cluster.sent()).filter((call) => stepsOf(call).length > 0);
-  assert.deepEqual([stepsOf(first as Exchange).length, first?.lines[0]?.["features"], others], [2, ["steps", "large_values", "move"], []]);
+  assert.deepEqual([stepsOf(first as Exchange).length, others], [2, []]);
+  assert.deepEqual(first?.lines[0]?.["features"], ["steps", "large_values", "move", "late_results"]);
   first?.lose();
   const second = await cluster.one(100);
   assert.deepEqual([second.server, second.body, seen], ["b", first?.body, []]);

@@ -493,11 +493,11 @@ def _well_formed(text: str) -> str:
     return _SURROGATE.sub("\ufffd", text)
 
 
-def storable_copy(value: object, what: str, max_bytes: int = VALUE_MAX_BYTES, which_limit: str = "") -> Any:
+def storable_copy(value: object, what: str, max_bytes: int = VALUE_MAX_BYTES) -> Any:
     """Raises ValueError for what Pawl would refuse. Returns a copy, because the caller may go on changing its value."""
     text = to_json(value)
     if len(text) > max_bytes:
-        raise ValueError(f"the {what} has {len(text)} bytes, and the limit is {max_bytes}{which_limit}")
+        raise ValueError(f"the {what} has {len(text)} bytes, and the limit is {max_bytes}")
     copy = json.loads(text)
     _check_storable(copy, what)
     return copy

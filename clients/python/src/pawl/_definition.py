@@ -15,7 +15,7 @@ from ._options import is_unique, merge, queue_in, setting_fields, traceparent_of
 from ._parameters import hints_of, parameters_of
 from ._round_trip import check_unchanged, encode_for
 from ._runner import Handler, finished, is_async
-from ._setting_warnings import chosen_settings, process_warnings
+from ._setting_warnings import chosen_settings
 from ._values import Mismatch, Omitted, decode, encode, signature_of
 
 P = TypeVar("P")
@@ -41,7 +41,6 @@ class JobDefinition(Generic[P, R]):
         self._run = run
         self._fields = fields
         self._is_unique = False
-        self._retries_invalid: bool = fields.get("retry", {}).get("invalid", False)
         self._declared = declared
         self._parameters = [] if run is None else parameters_of(run, f"the handler of {job_type}")
         self._hooks: dict[HookName, Callable[..., object]] = {}
@@ -114,7 +113,6 @@ class JobDefinition(Generic[P, R]):
             fields["retry"] = {name: value for name, value in fields["retry"].items() if name != "invalid"}
         if "queue" in fields:
             fields["queue"] = queue_in(lambda: parent.namespace or "default", fields["queue"])
-        process_warnings.unused(self.type, "child", {"unique": self._is_unique})
         inherited = {"namespace": parent.namespace, "traceparent": traceparent_of(None) or parent.traceparent}
         written = self._write_payload(None if payload is UNSET else payload)
         own = {"job_type": self.type, **({} if payload is UNSET else {"payload": written})}

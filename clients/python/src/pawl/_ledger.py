@@ -34,7 +34,6 @@ class Ledger:
         self.is_leaving = False
         #: A definition has settings that its jobs could lack.
         self.compares_settings = False
-        self.overrun_types = list(handlers)
         self._overrun_ends: dict[str, float] = {}
         #: Stuck handlers have left no thread for new attempts, so it asks for none.
         self.is_paused = False

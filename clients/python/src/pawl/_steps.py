@@ -25,7 +25,6 @@ from ._values import signature_of
 STEPS_MAX = 1000
 NAME_MAX_BYTES = 128
 LARGE_VALUE_MAX_BYTES = 262_144
-OR_LARGE = f"or {LARGE_VALUE_MAX_BYTES} with large_values"
 MESSAGE_MAX_CHARS = 2048
 NAMED_MAX = 3
 
