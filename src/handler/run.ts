@@ -49,14 +49,15 @@ export async function runHandler(
     assert(host.stepHost !== undefined, "an attempt that uses steps has a step host");
     return host.stepHost();
   };
+  const own = new HandlerStop(stop);
   const steps = new AttemptSteps(host, () => ({
     ...host,
     advise,
     signal: stop.signal,
+    handlerStop: own,
     host: stepHost(),
     lastProgress: () => facts.progress,
   }));
-  const own = new HandlerStop(stop);
   try {
     const value = await steps.supervise(() => handler(withSignalOf(own, contextOf(host, steps, facts, advisor))));
     if (steps.suspension !== undefined) return steps.suspension;

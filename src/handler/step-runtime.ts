@@ -22,6 +22,7 @@ import { GiveUp } from "./errors.ts";
 import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
 import { stepErrorOf } from "./step-errors.ts";
 import { thrownText } from "./thrown.ts";
+import type { HeardStop } from "./stops.ts";
 
 export type Unfinished = Extract<RunOutcome, { ok: false }>;
 export type HandlerEnd = { readonly value: unknown } | { readonly error: unknown };
@@ -36,6 +37,7 @@ export type StepOptions = {
   readonly deliverOnce: boolean;
   readonly lastAttempt?: LastAttempt | undefined;
   readonly signal: AbortSignal;
+  readonly handlerStop?: HeardStop | undefined;
   readonly output: OutputSink;
   readonly advise?: ((message: string) => void) | undefined;
   readonly mask?: ((text: string) => string) | undefined;

@@ -1,10 +1,12 @@
-// One try of a step, with its timeout. An aborted try is awaited for a while, because it may still take effect.
+// One try of a step, with its timeout. An aborted try is awaited for a while, because it may still take effect. Its value counts unless
+// it has heard the stop.
 
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
 import { withSignalOf } from "./context.ts";
 import type { StepHost } from "./host.ts";
 import type { WorkflowStepContext } from "./workflow-types.ts";
+import { HandlerStop, type HeardStop } from "./stops.ts";
 
 type TryEnd = { readonly value: unknown } | { readonly error: unknown; readonly isTimeout: boolean };
 
@@ -32,11 +34,13 @@ export class StepTry {
     return (this.controller ??= new AbortController()).signal;
   }
 
-  async run(key: string, call: (context: WorkflowStepContext) => Promise<unknown>): Promise<TryEnd> {
+  /** `outer` has the handler's signal, which a step can watch too. */
+  async run(key: string, call: (context: WorkflowStepContext) => Promise<unknown>, outer?: HeardStop): Promise<TryEnd> {
+    const stop = new HandlerStop(this);
     const ending = await new Promise<TryEnd>((resolve) => {
       this.end = resolve;
-      call(withSignalOf(this, { key })).then(
-        (value) => resolve({ value }),
+      call(withSignalOf(stop, { key })).then(
+        (value) => resolve((stop.wasHeard || outer?.wasHeard === true ? this.aborted : undefined) ?? { value }),
         (error: unknown) => resolve(this.aborted ?? { error, isTimeout: false }),
       );
     });

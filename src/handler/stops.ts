@@ -8,7 +8,9 @@ export function stopReason(why: string, isTimeout: boolean): Error {
   return new DOMException(why, isTimeout ? "TimeoutError" : "AbortError");
 }
 
-/** Gives a handler a signal of its own, to tell whether the stop has reached it. The host's signal also has Pawl's own listeners. */
+export type HeardStop = { readonly wasHeard: boolean };
+
+/** Gives a handler or a step a signal of its own, to tell whether the stop has reached it. The host's signal also has Pawl's own listeners. */
 export class HandlerStop implements SignalSource {
   /** Whether the handler was listening when the stop came, or saw it afterward. */
   wasHeard = false;

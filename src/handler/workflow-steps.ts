@@ -81,6 +81,8 @@ export class WorkflowSteps extends StepRuntime {
   private isQuiet = false;
   private wasQuiet = false;
   private isCancelled = false;
+  /** The handler has made a call that a stop keeps from ever returning. */
+  private isBlocked = false;
   private isHandedBack = false;
   private isOver = false;
   /** Set once the run is suspended on its waits. It lets this attempt fail the run afterward. */
@@ -248,6 +250,7 @@ export class WorkflowSteps extends StepRuntime {
         this.guarded(() => {
           const isDropped = this.hasEnded && (kind === "step" || kind === "call") && !this.stored.has(label);
           if (isDropped) this.warning ??= `the handler returned before ${label} began`;
+          this.isBlocked ||= this.isStopped;
           if (this.isStopped || this.hasEnded) return this.reportStray();
           const stored = this.claim(kind, name, this.waits.has(label));
           this.calls.made.set(label, { kind, name, after: this.given });
@@ -361,7 +364,7 @@ export class WorkflowSteps extends StepRuntime {
     if (own.timeoutAtMs > this.coveredUntilMs + limits.workflowDeadlineSlackMs / 2) this.poll();
     this.schedulePoll();
     const running = this.current?.begin(name);
-    const ending = await own.run(this.keyOf(name), (context) => this.runInside(name, run, context));
+    const ending = await own.run(this.keyOf(name), (context) => this.runInside(name, run, context), this.options.handlerStop);
     this.current?.end(running);
     this.tries.delete(label);
     this.renewDeadline();
@@ -509,7 +512,10 @@ export class WorkflowSteps extends StepRuntime {
       this.ending = undefined;
       return ending && this.settle(this.halted ?? ending);
     }
-    if (options.signal.aborted) this.halted ??= { error: options.signal.reason };
+    // A handler that is busy outside its steps is waited for like any other, and may still complete (H7).
+    const isOnItsOwn = this.pending.size === 0 && !this.isBlocked && !this.isCancelled;
+    if (options.signal.aborted && isOnItsOwn && this.halted === undefined && ending === undefined) return;
+    if (options.signal.aborted && !(isOnItsOwn && ending && "value" in ending)) this.halted ??= { error: options.signal.reason };
     if (this.halted !== undefined) return this.close(this.halted);
     if (this.isCancelled) return this.suspend("the run was cancelled");
     if (this.held.unasked?.size && (ending === undefined || "value" in ending)) return this.failReplay([...this.held.unasked]);

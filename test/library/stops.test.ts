@@ -63,3 +63,56 @@ test("a cancelled handler keeps its key until it ends, for up to 30 seconds", as
   };
   assert.deepEqual([await writesOf("20s"), await writesOf("40s")], ["20s,1s", "1s,40s"]);
 });
+
+test("a step's late value counts unless the step has heard its timeout", async () => {
+  for (const [work, expected] of [
+    [FINISHED["checked it in time"], ["completed", 1]],
+    [CUT_SHORT["sees it aborted"], ["failed", 3]],
+  ] as const) {
+    let tries = 0;
+    const copy = ({ signal }: { readonly signal: AbortSignal }): unknown => (tries++, work?.(signal, () => pawl.delay("70s")));
+    const job = defineJob("copy", { timeout: "1m", run: (_, { step }) => step("copy", copy) });
+    await using pawl = await testPawl({ jobs: [job] });
+    await pawl.enqueue(job);
+    await pawl.advance("10m");
+    assert.deepEqual([(await pawl.runs())[0]?.status, tries], expected);
+  }
+});
+
+test("a step that returns because its handler's signal has aborted isn't stored", async () => {
+  const hooks: unknown[] = [];
+  const job = defineJob("copy", {
+    run: (_, { step, signal }) => step("copy", (): Promise<string> => pawl.delay("1h", { signal }).then(String, () => "half")),
+    onCancel: (_, { steps }) => hooks.push(steps),
+  });
+  await using pawl = await testPawl({ jobs: [job] });
+  const { id } = await pawl.enqueue(job);
+  await pawl.advance("1s");
+  await pawl.cancel(id, { running: true });
+  await pawl.advance("1m");
+  assert.deepEqual(hooks, [{}]);
+});
+
+test("a handler that is busy after its steps keeps its key too, and completes unless it begins another step", async () => {
+  for (const [goesOn, status] of [
+    [false, "completed"],
+    [true, "cancelled"],
+  ] as const) {
+    const writes: string[] = [];
+    const job = defineJob("write", {
+      concurrencyKey: "doc",
+      async run(takes: string, { step }) {
+        await step("read", () => 1);
+        await pawl.delay(takes).then(() => writes.push(takes));
+        if (goesOn) await step("more", () => 2);
+      },
+    });
+    await using pawl = await testPawl({ jobs: [job] });
+    const { id } = await pawl.enqueue(job, "20s");
+    await pawl.advance("1s");
+    await pawl.cancel(id, { running: true });
+    await pawl.enqueue(job, "1s");
+    await pawl.advance("25s");
+    assert.deepEqual([writes, (await pawl.runs())[0]?.status], [["20s", "1s"], status]);
+  }
+});

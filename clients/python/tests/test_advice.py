@@ -2,7 +2,6 @@
 
 import asyncio
 import unittest
-from contextlib import suppress
 from datetime import timedelta
 
 import pawl
@@ -16,31 +15,20 @@ def down():
     raise OSError("503")
 
 
-@pawl.define_workflow("trip")
-async def trip(_, attempt):
-    is_stopping = asyncio.Event()
-    with suppress(pawl.StepError):
-        await asyncio.gather(attempt.step_async("flight", is_stopping.wait), attempt.step_async("hotel", down, retry=ONCE))
-    is_stopping.set()
-    await pawl.stop_work_async(attempt, "stop")
-    await attempt.sleep_async("rest", "1m")
-
-
 @pawl.define_workflow("order", on_failure=lambda: None)
 async def order(_, attempt):
     await attempt.sleep_async("think", "1m")
     await asyncio.gather(attempt.call_async("parcel", parcel), attempt.step_async("invoice", down, retry=ONCE))
 
 
-pay = pawl.define_job("pay", delivery="at_most_once", queue=":pay", timeout="1h", large_values=True)(lambda _: 1)
-scrape = pawl.define_workflow("scrape")(lambda _, attempt: len(attempt.step("read", lambda: "x" * 70_000)))
+pay = pawl.define_job("pay", delivery="at_most_once", queue=":pay", timeout="1h")(lambda _: 1)
 mail = pawl.define_job("mail", retry={"attempts": 5}, timeout="1m", keep={"completed": "1d"})(lambda _: 1)
 
 
 class AdviceTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.pawl = test_pawl([parcel, trip, order, pay, mail, scrape])
+        cls.pawl = test_pawl([parcel, order, pay, mail])
         cls.addClassCleanup(cls.pawl.close)
 
     def only_warning(self, act):
@@ -50,13 +38,10 @@ class AdviceTest(unittest.TestCase):
         [message] = [each for each in logs.output if "attempt 1 of" not in each and "attempt 2 of" not in each]
         return message
 
-    def test_a_success_during_a_stop_is_logged_once(self):
-        self.assertIn('step "flight" succeeded during stop_work', self.only_warning(lambda: self.pawl.enqueue(trip)))
-
-    def test_a_hook_beside_a_child_is_logged_and_the_dead_letter_has_its_traceback_and_first_start(self):
+    def test_a_dead_letter_has_its_traceback_and_first_start(self):
         began = self.pawl.now()
-        message = self.only_warning(lambda: self.pawl.enqueue(order, key="1"))
-        self.assertIn('on_failure starts although call "parcel" may still be running', message)
+        self.pawl.enqueue(order, key="1")
+        self.pawl.advance("2h")
         status = self.pawl.status(self.pawl.id_of(order, "1"), details=True, output=True)
         self.assertRegex(status.output, r"(?s)Traceback.*in down\n.*OSError: 503")
         self.assertEqual((status.details.first_started_at, status.details.started_at), (began, began + timedelta(minutes=1)))

@@ -123,7 +123,7 @@ class Hooks(unittest.TestCase):
     def test_implement_keeps_the_types_of_its_definition(self):
         group = jobs.enqueue_many(mail, [Order(5), Order(0)], key="k", then=errors)
         jobs.enqueue(pawl.define_job("mail", input=str), "unchecked")
-        jobs.advance("1s")
+        jobs.advance("11m")
         self.assertEqual(group.items[0].result(), 2)
         self.assertEqual([error and error.partition(":")[0] for error in group.summary.result()], [None, "ZeroDivisionError"])
         self.assertCountEqual(seen, [Order(0), "unchecked"])

@@ -58,6 +58,17 @@ class StepsTest(unittest.TestCase):
         _, result = run(handler, step_key="k", steps=[dict(zip(("name", "kind", "value"), each)) for each in stored])
         self.assertEqual(result.get("result"), "k:%C3%A9%2F%20~!*'()", result)
 
+    def test_after_a_stop_only_work_that_did_not_hear_it_counts(self):
+        def half(each):
+            return each.step("a", lambda: each._stop("stopping") or each.cancelled)
+
+        def whole(each):
+            each.step("a", int)
+            each._stop("stopping")
+            return 1
+
+        self.assertEqual([(names, result.get("outcome")) for names, result in map(run, (half, whole))], [([], "interrupted"), (["a"], None)])
+
     def test_neither_a_sleep_nor_a_mistake_can_be_swallowed(self):
         cases = [
             (lambda each: each.sleep("a", "3d"), "retry_after", "^259200000ms$"),

@@ -20,7 +20,7 @@ from typing import Any, Literal, NamedTuple, Optional, Protocol, TypeVar, Union,
 from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
-from ._steps import LARGE_VALUE_MAX_BYTES, Answered, StepStore, run_now, stored_steps, unreached_warning
+from ._steps import LARGE_VALUE_MAX_BYTES, Answered, StepStore, enclosing, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
 VALUE_MAX_BYTES = 4096
@@ -205,6 +205,8 @@ class Attempt:
         if self._reason is None:
             return False
         self._has_heard_stop = True
+        if (step := enclosing.get()) is not None:
+            step.has_heard_stop = True
         return True
 
     def raise_if_cancelled(self) -> None:
@@ -260,6 +262,8 @@ class Attempt:
             self._stopped.wait(max(0, min(seconds, left)))
             self.raise_if_cancelled()
             if left < seconds:
+                if (step := enclosing.get()) is not None:
+                    step.has_heard_stop = True
                 raise TimeoutError("the step timed out")
 
     @as_coroutine_function

@@ -1,4 +1,4 @@
-"""Warns of settings that have no effect where they are used. Programs that have them run, so they can't be refused."""
+"""Warns of queues that are probably meant to be one, and names the settings that a definition has chosen."""
 
 from __future__ import annotations
 
@@ -9,15 +9,6 @@ from ._job import to_timedelta
 from ._runner import log
 
 QUEUE_NAMES_MAX = 1000
-_REASONS = {
-    "schedule": {"keep": "doesn't cover a schedule's runs, whose results and output stay for history.retention_days"},
-    "list": {"unique": "doesn't apply to enqueue_many(), where a key stays taken after the jobs have finished; use a new key for each list"},
-    "summary": {
-        "unique": "doesn't apply to a summary; to run it again, call summarize()",
-        "misfire": "doesn't apply to a summary, which has no time to miss",
-    },
-    "child": {"unique": "doesn't apply to call(), which always creates a child"},
-}
 
 
 class SettingWarnings:
@@ -27,11 +18,6 @@ class SettingWarnings:
         self._queues: dict[str, str] = {}
         # The queue in which each recent concurrency key was last used.
         self._key_queues: dict[str, str] = {}
-
-    def unused(self, job_type: str, role: str, settings: Mapping[str, object]) -> None:
-        for name, reason in _REASONS[role].items():
-            if settings.get(name):
-                self._once(f"the setting `{name}` of {job_type} {reason}")
 
     def note_queue(self, name: object) -> None:
         if not isinstance(name, str):
@@ -76,7 +62,3 @@ def chosen_settings(fields: Mapping[str, Any], namespace: str | None = None) -> 
         **{name: fields.get(name) for name in ("heartbeat_timeout", "concurrency_key", "max_concurrent", "rate", "keep")},
     }
     return [name for name, value in is_chosen.items() if value]
-
-
-#: For a workflow's calls, which belong to no connection.
-process_warnings = SettingWarnings()

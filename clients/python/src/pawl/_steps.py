@@ -99,6 +99,8 @@ class Flight:
         self.what = what
         self.over = _Signal()
         self.has_nested = False
+        #: A stop has reached it, so it may return with its work half done.
+        self.has_heard_stop = False
 
 
 enclosing: ContextVar[Flight | None] = ContextVar("pawl_step", default=None)

@@ -532,6 +532,8 @@ class WorkflowSteps(Steps):
             value = run(self._key_of(own.name)) if takes_key(run) else run()
             if not blocks and inspect.isawaitable(value):
                 value = await self._within_timeout(own, value)
+            if own.has_heard_stop:
+                raise own.timeout_error()
         except Exception as raised:
             error = raised
         finally:
@@ -549,7 +551,7 @@ class WorkflowSteps(Steps):
         task = own.task = asyncio.ensure_future(work)
         await asyncio.wait([task], timeout=own.timeout_at - time.monotonic())
         if not task.done():
-            task.cancel()
+            own.has_heard_stop = task.cancel()
             await asyncio.wait([task], timeout=OVERRUN_SECONDS)
         if task.done() and not task.cancelled():
             return task.result()
@@ -780,14 +782,15 @@ class WorkflowSteps(Steps):
             if self._attempt.cancelled and give_up_at == float("inf"):
                 give_up_at = time.monotonic() + OVERRUN_SECONDS
                 for each in self._running_tries():
-                    if each.task is not None:
-                        each.task.cancel()
+                    if each.task is not None and each.task.cancel():
+                        each.has_heard_stop = True
             with suppress(asyncio.CancelledError):
                 await asyncio.wait([asyncio.wrap_future(flights[0].over)], timeout=POLL_MAX_SECONDS)
         left_over: list[asyncio.Future[Any]] = [*self._tasks, *self._pending.values(), *self._stranded]
         for future in left_over:
             future.cancel()
-        if self._attempt.cancelled and "error" not in (self._ending or {}):
+        is_whole = error is None and not (self._attempt._has_heard_stop or self._ending or self._unwound or self._in_flight())
+        if not is_whole and self._attempt.cancelled and "error" not in (self._ending or {}):
             return self._attempt._stopped_outcome()
         has_failed = isinstance(error, Exception) and self._attempt._branch not in self._unwound
         if self._stops_on_failure and has_failed:
