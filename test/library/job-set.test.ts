@@ -79,8 +79,8 @@ test("bulk calls change what their filter selects, and say how many", async (t) 
   broken.clear();
   assert.deepEqual([await jobs.wake(), await jobs.wake()], [changed(1), changed(0)]);
   assert.deepEqual(await jobs.redrive({ error: "timeout" }), changed(0));
-  assert.partialDeepStrictEqual(await jobs.redrive(), { changed: 1, refused: 1, refusals: [{ code: "conflict" }] });
   assert.deepEqual(await jobs.setAside({ error: "STEPS", reason: "known" }), changed(1));
+  assert.deepEqual(await jobs.redrive(), changed(1));
   assert.deepEqual(await jobs.cancel({ status: "waiting" }), changed(1));
   assert.deepEqual(await jobs.wake({ status: "scheduled", labels: { user: "bob" } }), changed(0));
   assert.deepEqual(await jobs.wake({ status: "sleeping" }), changed(1));
@@ -181,7 +181,6 @@ test("an id selects one job, and only if the set has it", async (t) => {
   assert.deepEqual(await pawl.jobs(defineJob("mail")).redrive({ id }), changed(0));
   assert.deepEqual(await jobs.setAside({ id, labels: { user: "bob" } }), changed(0));
   assert.deepEqual([await jobs.redrive({ id }), await jobs.setAside({ id })], [changed(1), changed(0)]);
-  assert.equal((await jobs.redrive({ id: longer.id })).refusals[0]?.id, longer.id);
   assert.deepEqual(await jobs.redrive({ id: longer.id, steps: "resume" }), changed(1));
   await pawl.advance();
   assert.deepEqual([await jobs.setAside({ id, reason: "a & b" }), (await jobs.counts()).failed], [changed(1), 2]);

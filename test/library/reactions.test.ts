@@ -146,6 +146,32 @@ test("a retry that has got past its error can outlast a deployment that removes 
   assert.deepEqual([play.notes.length, (await play.run()).status], [1, "completed"]);
 });
 
+test("a job is resumed without force after an error outside a step, but doesn't ship after its refund", async () => {
+  for (const refunds of [false, true]) {
+    const calls: string[] = [];
+    let isDown = true;
+    const job = defineJob("job", {
+      async run(_, { step }) {
+        await step("charge", () => calls.push("charge"));
+        if (isDown && refunds) await step("refund", () => calls.push("refund"));
+        if (isDown) down();
+        await step("ship", () => calls.push("ship"));
+      },
+    });
+    await using pawl = await testPawl({ jobs: [job], now });
+    const { id } = await pawl.enqueue(job);
+    await pawl.advance("1h");
+    isDown = false;
+    await pawl.jobs(job).redrive();
+    await pawl.advance("1h");
+    assert.deepEqual(calls, ["charge", refunds ? "refund" : "ship"]);
+    if (!refunds) continue;
+    await pawl.client.deadLetters.redrive(id, { force: true });
+    await pawl.advance();
+    assert.equal(calls.at(-1), "ship");
+  }
+});
+
 test("a stored failure and GiveUp are final", async () => {
   const wrapped: Program = ({ step }) => step("a", down, once).catch((cause: unknown) => Promise.reject(new Error("wrapped", { cause })));
   for (const program of [wrapped, () => Promise.reject(new GiveUp())]) {

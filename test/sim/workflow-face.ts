@@ -16,6 +16,7 @@ import { warningOf } from "./warnings.ts";
 import type { FlowAttempt } from "./workflow-ledger.ts";
 import { FLOW_TYPE, LEAF_TYPE, Performer, type Action } from "./workflow-programs.ts";
 import type { Workflows } from "./workflows.ts";
+import { hookedSequence } from "../../src/base/abilities.ts";
 
 export class WorkflowFace {
   readonly types: readonly string[];
@@ -25,6 +26,8 @@ export class WorkflowFace {
   private readonly handlers: ReturnType<typeof toHandlers>;
   private readonly aborts = new Map<number, AbortController>();
   private readonly attempts = new Map<string, FlowAttempt>();
+  /** By a hook's token, the run that it is about. Its context has the id of the first run instead. */
+  private readonly hooked = new Map<string, number>();
 
   constructor(around: WorkerSimContext, flows: Workflows, worker: StepWorker) {
     this.around = around;
@@ -40,6 +43,7 @@ export class WorkflowFace {
             attempt.inFlight++;
             return this.work(context.token, failRate).finally(() => attempt.inFlight--);
           },
+          isUnlucky: () => !flows.isCalm && around.world.chance(0.3),
           stopped: (name, outcomes) => around.guard(() => ledger.stopped(attempt, name, outcomes)),
           saw: (name, outcome, tries) => around.guard(() => ledger.saw(attempt, name, outcome, tries)),
           chose: (fork, branch) => around.guard(() => ledger.chose(attempt, fork, branch)),
@@ -48,11 +52,20 @@ export class WorkflowFace {
       },
       ...((flows.stopsOnFailure ??= around.world.chance(0.5)) && {
         stopOnFailure: true,
-        onFailure: (_, { executionId }) => around.guard(() => ledger.failureHookRan(executionId)),
+        onFailure: (_, { token }) => around.guard(() => ledger.failureHookRan(this.hooked.get(token) as number)),
       }),
-      onCancel: (_, { executionId, steps }) => around.guard(() => ledger.hookRan(executionId, steps)),
+      onCancel: (_, { token, steps }) => around.guard(() => ledger.hookRan(this.hooked.get(token) as number, steps)),
     });
-    const leaf = defineJob(LEAF_TYPE, { run: async (_: "leaf", { token }) => (await this.work(token, 0.3)).trim() });
+    const leaf = defineJob(LEAF_TYPE, {
+      run: async (_: "leaf", { token, step, sleep }) => {
+        if (worker.supportsSteps) {
+          const { key, by } = await step("first", async (own) => ({ key: own.key, by: (await this.work(token, 0)).trim() }));
+          around.guard(() => ledger.sawInJob(key, by));
+          await sleep("rest", 20);
+        }
+        return (await this.work(token, 0.3)).trim();
+      },
+    });
     this.handlers = toHandlers([flow, leaf]);
     this.types = worker.supportsSteps ? Object.keys(this.handlers) : [FLOW_TYPE, LEAF_TYPE];
   }
@@ -62,6 +75,7 @@ export class WorkflowFace {
       const sequence = sequences[i] as number;
       const own = detailsOf(details, i, sequence) as StartDetails;
       const hook = /~on[A-Za-z]+/.exec(own.jobId)?.[0];
+      if (hook !== undefined) this.hooked.set(String(token), hookedSequence(own.jobId));
       const type = hook ? FLOW_TYPE + hook : own.payload === "leaf" ? LEAF_TYPE : FLOW_TYPE;
       if (this.worker.supportsSteps || type === LEAF_TYPE) void this.attempt(type, own, sequence, token);
       else {
@@ -88,16 +102,16 @@ export class WorkflowFace {
     around.started({ sequence, token, node: worker.node, atMs: around.world.nowMs });
     const own = type === FLOW_TYPE ? this.flows.ledger.began(details, sequence, token) : undefined;
     if (own !== undefined) this.attempts.set(String(token), own);
-    const host = own && this.hostOf(details, own);
+    const host = this.hostOf(details, token, own);
     const output = { write: () => undefined };
     const hosted = { ...details, namespace: details.namespace ?? "default", attempt: 1, token: String(token), scheduledAtMs: 0, output };
     const handler = this.handlers[type] as (context: HostContext) => unknown;
-    const outcome = await runHandler({ ...hosted, stepHost: host && (() => host) }, abort, handler);
+    const outcome = await runHandler({ ...hosted, stepHost: () => host }, abort, handler);
     if (own !== undefined && !outcome.ok) own.seen = outcome.snooze?.seen;
     worker.report({ token, ...(abort.signal.aborted ? { outcome: "interrupted" } : resultOf(outcome, token)) });
   }
 
-  private hostOf({ steps: atStart, jobId }: StartDetails, attempt: FlowAttempt): StepHost {
+  private hostOf({ steps: atStart, jobId }: StartDetails, token: number, attempt: FlowAttempt | undefined): StepHost {
     const { worker, flows } = this;
     const { world } = this.around;
     const system = world.systemOf(worker.process, () => 0, world.random);
@@ -107,11 +121,11 @@ export class WorkflowFace {
       renew: () => undefined,
       isLeaving: () => worker.isLeaving(),
       async store(step, sync) {
-        const wasCancelled = sync !== undefined && flows.ledger.isDeleted(jobId, attempt);
+        const wasCancelled = sync !== undefined && attempt !== undefined && flows.ledger.isDeleted(jobId, attempt);
         const verdict = await new Promise<StepVerdict>((resolve) =>
-          worker.store(withChild({ token: attempt.token, step, ...sync }), resolve),
+          worker.store(withChild({ token, step, ...sync }), resolve),
         );
-        attempt.hasHeard ||= wasCancelled;
+        if (attempt !== undefined) attempt.hasHeard ||= wasCancelled;
         return verdict === "stored" ? undefined : verdict;
       },
     };

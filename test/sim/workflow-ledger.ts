@@ -7,6 +7,8 @@
 //   I58  A run that suspends with an outcome still to see is due at once.
 //   I80  Once a stop returns, no step is in flight, no descendant is left, and no stopped step begins. Its outcomes never change.
 //   I81  With stopOnFailure, the hook of a failed run starts after its descendants have ended.
+//   I140 A step that reacts to a failure begins only once the other branch has run all its steps.
+//   I141 A job's stored step keeps its value in every attempt, after the job has become a workflow.
 //   I115 No two hooks of one job run at once.
 
 import { hookedJobId } from "../../src/base/abilities.ts";
@@ -61,11 +63,12 @@ export class WorkflowLedger {
   // oxfmt-ignore
   readonly counts = {
     replays: 0, refunds: 0, unknownOutcomes: 0, wonByStep: 0, wonBySleep: 0, wonBySignal: 0, wonByCall: 0,
-    resumed: 0, heardCancellations: 0, stops: 0, stoppedChildren: 0, failureHooks: 0,
+    resumed: 0, heardCancellations: 0, stops: 0, stoppedChildren: 0, failureHooks: 0, reactions: 0, promotedReplays: 0,
     completedChildren: 0, failedChildren: 0, cancelledChildren: 0, hooks: 0, hooksAfterChildren: 0, lateResults: 0, missedOutcomes: 0,
   };
   readonly signals: SignalLedger;
   private readonly state: State;
+  private readonly jobSteps = new Map<string, string>();
   private readonly losses = new Map<number, number>();
   private readonly attempts = new Map<number, FlowAttempt>();
   private readonly bySequence = new Map<number, Run>();
@@ -124,7 +127,18 @@ export class WorkflowLedger {
     demand((run.stored.get(name)?.token ?? Number.POSITIVE_INFINITY) > token, "I54", `${step} runs again, although it is stored`);
     demand((run.stopped.get(name) ?? Number.POSITIVE_INFINITY) > token, "I80", `${step} begins, although it was stopped`);
     demand(!hasHeard, "I54", `${step} begins after its worker has heard of the cancellation`);
+    if (name.endsWith("-undo")) {
+      demand(run.stored.has(name.replace("-undo", "-ship")), "I140", `${step} begins before the parcel has shipped`);
+      this.counts.reactions++;
+    }
     run.calls.set(name, (run.calls.get(name) ?? 0) + 1);
+  }
+
+  sawInJob(key: string, value: string): void {
+    const before = this.jobSteps.get(key);
+    demand((before ?? value) === value, "I141", `the step ${key} was ${before}, and is ${value}`);
+    this.counts.promotedReplays += Number(before !== undefined);
+    this.jobSteps.set(key, value);
   }
 
   saw(attempt: FlowAttempt, name: string, outcome: Outcome, tries: number | undefined): void {
@@ -192,14 +206,16 @@ export class WorkflowLedger {
     this.counts.stops++;
   }
 
-  failureHookRan(id: string): void {
+  failureHookRan(sequence: number): void {
+    const id = executionId(this.state.idSpace, sequence);
     const failure = this.failures.get(id);
     const left = failure && this.descendantsOf(failure.run.key).find((each) => failure.children.includes(each));
     demand(left === undefined, "I81", `the hook of ${id} runs before ${left} has ended`);
     this.counts.failureHooks++;
   }
 
-  hookRan(id: string, values: Readonly<Record<string, unknown>>): void {
+  hookRan(sequence: number, values: Readonly<Record<string, unknown>>): void {
+    const id = executionId(this.state.idSpace, sequence);
     const owed = this.owedHooks.get(id);
     if (owed === undefined) return;
     const { run, children } = owed;

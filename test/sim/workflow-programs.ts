@@ -24,6 +24,8 @@ const kinds = [
   "call",
   "call",
   "deadline",
+  "siblings",
+  "outside",
 ] as const;
 const racers = ["step", "sleep", "signal", "call"] as const;
 
@@ -46,6 +48,8 @@ export type Witness = {
   work(name: string, key: string, failRate: number): Promise<string>;
   /** `tries` is how many the step may use. */
   saw(name: string, outcome: { readonly value: unknown } | { readonly error: unknown }, tries?: number): void;
+  /** Whether the code outside a step throws. */
+  isUnlucky(): boolean;
   chose(fork: string, branch: string): void;
   stopped(name: string, outcomes: Readonly<Record<string, WorkOutcome>>): void;
 };
@@ -75,6 +79,8 @@ export class Performer {
     if (kind === "timeout") return this.saga(name, this.step(name, 0.5, 1, 5));
     if (kind === "uncaught") return ms % 2 === 0 ? this.step(name, 0.4, 1) : this.call(name, "leaf");
     if (kind === "wait") return this.watched(name, this.context.waitFor(name, { on: TOPIC, timeout: ms }));
+    if (kind === "siblings") return this.siblings(name);
+    if (kind === "outside") return this.witness.isUnlucky() ? Promise.reject(new Error("outside")) : Promise.resolve();
     if (kind === "race") return this.race(name, action);
     return this.saga(name, this.call(name, action.child, kind === "deadline" ? ms : undefined));
   }
@@ -88,6 +94,11 @@ export class Performer {
     } finally {
       await this.step(`${name}-tidy`);
     }
+  }
+
+  private async siblings(name: string): Promise<void> {
+    const parcel = this.step(`${name}-pack`).then(() => this.step(`${name}-ship`));
+    await Promise.all([parcel, this.step(`${name}-invoice`, 0.7, 1)]).catch(() => this.step(`${name}-undo`));
   }
 
   private async race(name: string, { ms, child, without }: Action): Promise<void> {

@@ -17,6 +17,8 @@ const COMMON = [
   "early",
   "reported",
   "stops",
+  "reactions",
+  "promotedReplays",
   "stoppedChildren",
 ];
 

@@ -112,7 +112,7 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   noteHook(state, job, jobId);
   const slot = makeExecution(state, job, letter.scheduledAtMs, origin.redrive);
   if (enlarged !== undefined) enlargeJob(state, job, enlarged);
-  if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice.retry);
+  if (steps === "resume") resumeLog(state, slot, letter.sequence, log, choice);
   if (steps === "resume" && letter.sequence !== 0 && supports(state, "continuedRuns")) continueRun(state, slot, letter.sequence);
   if (mailbox !== undefined) attachMailbox(state, slot, mailbox);
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};

@@ -100,7 +100,9 @@ export function closeLog(state: State, slot: number): void {
   const letter = definition && findDeadLetter(state, definition.jobId);
   if (definition === undefined || letter?.sequence !== sequence) return steps.drop(sequence);
   const hasHook = (live.abilitiesOf(slot) & abilityBit.onFailure) !== 0;
-  const own = { count: stepCount(log), failed: failedStep?.name, ...(log.extras?.isWorkflow && { isWorkflow: true as const, hasHook }) };
+  const promoted = isPromoted(live.abilitiesOf(slot)) && { isPromoted: true as const };
+  const workflow = log.extras?.isWorkflow && { isWorkflow: true as const, hasHook, ...promoted };
+  const own = { count: stepCount(log), failed: failedStep?.name, ...workflow };
   putDeadLetter(state, definition.jobId, { ...letter, steps: own }, false);
 }
 
@@ -157,9 +159,11 @@ function retryProblem(state: State, jobId: string, letter: DeadLetterRow, retry:
  * Continues a failed run's step log in a new run. If the failed run has no log, this opens a log that points to that run, so that the step
  * that failed gets the same idempotency key as before. The stored failures that `retry` names are forgotten.
  */
-export function resumeLog(state: State, slot: number, failed: number, log: StepLog | undefined, retry: readonly string[] = []): void {
+export function resumeLog(state: State, slot: number, failed: number, log: StepLog | undefined, choice: RedriveChoice = {}): void {
+  const { retry = [], force = false } = choice;
   if (log === undefined) return void (failed !== 0 && openLog(state, slot, failed));
   const isWorkflow = log.extras?.isWorkflow === true;
+  const hasFault = log.extras?.fault !== undefined;
   const stored = isWorkflow || retry.length > 0 ? state.steps.stepsOf(log) : [];
   const named = stored.filter((step) => isFailedStep(step) && retry.includes(step.name));
   forget(state, log, stored, new Set([...named, ...(isWorkflow ? retriedOnResume(log, stored) : [])]));
@@ -172,7 +176,9 @@ export function resumeLog(state: State, slot: number, failed: number, log: StepL
     const permitted = supports(state, "families") && { named: retry };
     if (family !== undefined) state.families.write({ ...family, ...permitted, sequence: state.live.sequence[slot] as number });
   }
-  const extras = log.extras && { ...log.extras, fault: undefined, retries: undefined, hasThrown: undefined };
+  // A job needs no force after an error outside a step, so its resume only replays at first, like a retry (H39h).
+  const hasThrown = (isPromoted(log.extras?.abilities) && !force && retry.length === 0 && !hasFault) || undefined;
+  const extras = log.extras && { ...log.extras, fault: undefined, retries: undefined, hasThrown };
   adopt(state, slot, { ...log, snoozes: 0, forgiven: 0, extras });
 }
 

@@ -95,7 +95,7 @@ function ownReason({ steps, error }: DeadLetterRow, getsRoom = false): string | 
   if (steps.hasHook === true) return "it has an onFailure hook";
   // No `catch` sees that a value is too large, so nothing has compensated for it.
   if (getsRoom && needsLargeValues(error)) return undefined;
-  return steps.failed === undefined && steps.count > 0 ? "its error came from outside a step" : undefined;
+  return steps.failed === undefined && steps.count > 0 && steps.isPromoted !== true ? "its error came from outside a step" : undefined;
 }
 
 /** A service that has refunded would take the same key for the charge that it has already made. A run with steps must choose anyway. */

@@ -31,7 +31,13 @@ export type DeadLetterRow = {
   /** The trigger's inputs, copied here because retention may drop the execution's row before a redrive. */
   readonly inputs?: Readonly<Record<string, string>>;
   /** Set if the dead letter holds its run's step log. `failed` names a step, and `hasHook` is about onFailure. */
-  readonly steps?: { readonly count: number; readonly failed?: string | undefined; readonly isWorkflow?: true; readonly hasHook?: boolean };
+  readonly steps?: {
+    readonly count: number;
+    readonly failed?: string | undefined;
+    readonly isWorkflow?: true;
+    readonly isPromoted?: true;
+    readonly hasHook?: boolean;
+  };
   /** Set for a triggered run, or a redrive of that. Added in state version 6. */
   readonly isExtra?: true;
   /** Set if a workflow has called the job. */

@@ -78,7 +78,7 @@ export type LogExtras = {
   // Since state version 8. Both describe how the last attempt asked to go on.
   /** It has a call to begin once no descendant is at work. */
   awaitsRest?: true | undefined;
-  /** Its handler threw a `Retry` that doesn't count. */
+  /** An error outside a step has ended an attempt that doesn't count. */
   hasThrown?: true | undefined;
 };
 
