@@ -40,7 +40,7 @@ export function fitnessOf(own: Signs, member: Signs | undefined): Fitness {
 }
 
 /**
- * A job that gives up has judged its payload, which says nothing about the node. A workflow gives up at any error outside a step, and
+ * A job that gives up has judged its payload, which says nothing about the node. A workflow gives up at a step's final failure, and
  * goes to sleep when a step has failed.
  */
 function hasFailed(state: State, slot: number, outcome: number): boolean {

@@ -137,7 +137,7 @@ export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctio
   readonly namespace: string;
   /** Which attempt of the run this is, starting at 1. */
   readonly attempt: number;
-  /** Whether the run fails for good if this attempt throws. A timeout or a lost worker can end it too, which only `onFailure` sees. */
+  /** Whether an error here is final: for the run, or in a step, for that step. Only `onFailure` sees a timeout or a lost worker. */
   readonly isLastAttempt: boolean;
   /** The payload as it was enqueued, before `input` has checked it. */
   readonly payload: unknown;

@@ -86,7 +86,7 @@ export type WorkflowOptions<Payload, Result> = JobSettings &
   JobHooks<Payload> & {
     /** If the run fails, cancels its unfinished descendants. `onFailure` then waits until they have ended. */
     readonly stopOnFailure?: boolean | undefined;
-    /** Runs from the top in every attempt. An error that leaves it fails the run, without retries. */
+    /** Runs from the top in every attempt. A step's failure that leaves it fails the run, and other errors are retried. */
     readonly run?: (payload: Payload, ctx: WorkflowContext) => Result;
   };
 

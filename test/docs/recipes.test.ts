@@ -53,12 +53,10 @@ test("the saga refunds only once shipping has used its retries, or the order is 
   }
 });
 
-test("the parallel sagas refund only once a shipment that is under way has failed", async () => {
+test("the parallel saga refunds only once a shipment that is under way has failed", async () => {
   for (const [name, last] of [
     ["purchase", "ship 0"],
     ["purchase", "refund 0"],
-    ["sale", "ship 0"],
-    ["sale", "refund 0"],
   ] as const) {
     await using own: Play = await play({ invoice: down, ship: () => own.pawl.delay("10m").then(() => last === "ship 0" || down()) });
     await own.pawl.enqueue(own.recipes[name], order);
@@ -183,15 +181,14 @@ test("a chat that restarts itself replies to every message once, in order", asyn
   assert.equal(replies.at(-1), "back again");
 });
 
-test("both trips undo a booking that succeeds after another has failed", async () => {
-  for (const name of ["trip", "quickTrip"] as const) {
-    const undone: string[] = [];
-    const book = (part: string): unknown => (part === "hotel" ? down() : part === "flight" && own.pawl.delay("10m"));
-    await using own: Play = await play({ book, unbook: (part) => undone.push(part) });
-    const job = await own.pawl.enqueue(own.recipes[name], order);
-    await own.pawl.advance("1h");
-    assert.deepEqual([undone, (await own.pawl.status(job)).status], [["flight", "car"], "failed"]);
-  }
+test("the journey undoes a booking that begins after another has failed", async () => {
+  const events: string[] = [];
+  const book = (part: string): unknown => (part === "hotel" ? down() : own.pawl.delay("10m").then(() => events.push(part)));
+  await using own: Play = await play({ book, unbook: (part) => events.push(`undo ${part}`) });
+  const job = await own.pawl.enqueue(own.recipes.journey, order);
+  await own.pawl.advance("1h");
+  assert.deepEqual(events, ["flight", "car", "undo hotel", "undo flight", "undo car"]);
+  assert.equal((await own.pawl.status(job)).status, "failed");
 });
 
 test("the agent's stop button aborts the model's call", async () => {
