@@ -9,6 +9,7 @@ import type { Client } from "../../src/client/index.ts";
 import { commandsOf } from "../docs/console.ts";
 import { blocksOf, codePieces, pageAt } from "../docs/pages.ts";
 import { TOKEN, layOut, until, type RealCluster } from "../support/processes.ts";
+import { surviveTrouble } from "./orders.ts";
 import { ANSWERED_EARLY, RETRY_AFTER_S, ShopServices } from "./services.ts";
 import { EXAMPLE, OLDEST_NODE, Workspace } from "./workspace.ts";
 
@@ -179,6 +180,7 @@ async function surviveFailover(t: TestContext, workspace: Workspace, { nodes, cl
     program.child.kill("SIGTERM");
     assert.deepEqual(await program.closed, [0, null], program.output);
   }
+  victim.start();
   checkLedger(services, start);
   for await (const { job_id: id, job_type: type, status } of client.jobs.list()) {
     if (type !== "digest" && type !== "clean-up") assert.equal(status, id === "shop:remind:2" ? "cancelled" : "completed", id);
@@ -205,4 +207,5 @@ test("the example application", async (t) => {
   await t.test("testPawl works in a CommonJS project, with TypeScript 5, NestJS and Jest's defaults", () => runJest(workspace));
   await t.test("the manual's embedded node runs its job", () => workspace.run({ line: "node embedded.ts", printed: "Hello, Ann" }));
   await t.test("each of its tasks happens exactly once, although the leader is killed", (t) => surviveFailover(t, workspace, cluster));
+  await t.test("no order is charged or refunded twice, whatever goes wrong", (t) => surviveTrouble(t, workspace, cluster));
 });

@@ -21,7 +21,8 @@ const actions: Record<Form["action"], (queue: QueueHandle, form: Form) => Promis
   resume: (queue) => queue.resume(),
   limit: (queue, { concurrency }) => queue.set({ concurrency: concurrency === "" ? null : z.coerce.number().parse(concurrency) }),
   retry: (queue) => queue.jobs().wake(),
-  redrive: (queue) => queue.jobs().redrive(),
+  // A job's onFailure hook may have undone its work, so Pawl leaves it alone. A scan's hook only marks its album.
+  redrive: (queue, form) => queue.jobs().redrive({ force: form.queue === "shop:scans" }),
   dismiss: (queue) => queue.jobs().setAside(),
   empty: (queue) => queue.jobs().cancel({ status: "waiting" }),
 };
