@@ -156,7 +156,7 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...clusterRoutes(backend, options.system, connections, removals, () => access.metrics(), documentFor),
   ];
   const routes = rows.map((row) => shared.of(superseding(recorded(discreet(row), backend, system, warn), backend)));
-  guard(app, access, backend);
+  guard(app, access, backend, system);
   answerFailures(app, routes, system);
   closeWith(app, [streams, looking, followed, access, workers, taking, results, removals.forced, removals.drains]);
   mount(app, [...routes, ...(options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [])], access);
@@ -302,7 +302,7 @@ function renewCertificate(server: unknown, { key, cert }: { readonly key: string
 }
 
 /** Checks token, permission and origin of every request, known route or not, before its body is read (A16). */
-function guard(app: FastifyInstance, access: Access, backend: Backend): void {
+function guard(app: FastifyInstance, access: Access, backend: Backend, system: System): void {
   const { selfId } = backend.memberApi();
   const check = (request: FastifyRequest, reply: FastifyReply): void => {
     reply.header("x-content-type-options", "nosniff").header("cache-control", "no-store");
@@ -316,7 +316,8 @@ function guard(app: FastifyInstance, access: Access, backend: Backend): void {
     if (route?.permission === "public") return;
     const caller = access.identify(request);
     reply.header("pawl-node", selfId);
-    const ownMs = backend.time?.ownMs();
+    // A caller that counts from its own clock learns the node's, so that it can say when the job runs.
+    const ownMs = backend.time?.ownMs() ?? (request.headers[CLOCK_HEADER] === undefined ? undefined : Math.floor(system.wallMs()));
     if (ownMs !== undefined) reply.header(CLOCK_HEADER, ownMs);
     access.admit(request, caller, route, isChange(request));
   };

@@ -1,5 +1,5 @@
 // The Pawl-Clock header. In a request, it is the reading of the caller's clock from which `schedule_time` was counted. In a response, it is
-// the time of a single node that doesn't follow its machine's clock. Both are in milliseconds since 1970.
+// the node's time, if the request had one or the node doesn't follow its machine's clock. Both are in milliseconds since 1970.
 
 export const CLOCK_HEADER = "pawl-clock";
 

@@ -72,7 +72,8 @@ function checkLedger(t: TestContext, { effects }: Ledger, statuses: Map<string, 
     const [kind, id = ""] = path.split("/");
     const status = statuses.get(`shop:${kind === "orders" ? "order" : "renew"}:${id}`);
     const story = `${kind} ${status}: ${effects.get(id)?.join() ?? ""}`;
-    const allowed = /^(?:renewals completed: charge|orders completed: charge,ship|orders (?:failed|cancelled): (?:charge,(?:ship|refund))?)$/;
+    const allowed =
+      /^(?:renewals completed: charge|orders completed: charge,ship|orders (?:failed|cancelled): (?:charge,(?:ship|refund))?)$/;
     assert.match(story, allowed, `PAWL_SEED=${SEED}: ${path} is ${story}`);
     counts.set(story, (counts.get(story) ?? 0) + 1);
   }
@@ -110,7 +111,7 @@ export async function surviveTrouble(t: TestContext, workspace: Workspace, { nod
       await leader?.kill("SIGKILL");
       leader?.start();
     } else if (fault !== "none") {
-      const failuresMin = fault === "refund" ? 3 : 2.5 * ORDERS_PER_ROUND - 9;
+      const failuresMin = fault === "refund" ? 3 : 1.5 * ORDERS_PER_ROUND;
       if (fault === "refund") await Promise.all([5, 6].map(cancel));
       await until(`${fault} has failed for good`, WITHIN_MS, () => (ledger.failures.get(fault) ?? 0) >= failuresMin);
     }

@@ -1,4 +1,4 @@
-// The time by which the node schedules. It is this machine's, unless a single node distrusts its machine's clock and sends its own.
+// The time by which the node schedules. It is this machine's, unless the node has sent its own.
 
 import { CLOCK_HEADER, parseClockHeader } from "../../base/clock-header.ts";
 import { PawlError } from "../../base/errors.ts";
