@@ -10,7 +10,7 @@ export function stopReason(why: string, isTimeout: boolean): Error {
 
 export type HeardStop = { readonly wasHeard: boolean };
 
-/** Gives a handler or a step a signal of its own, to tell whether the stop has reached it. The host's signal also has Pawl's own listeners. */
+/** Gives a handler or a step a signal of its own, to tell whether the stop has reached it. Pawl itself listens to the host's. */
 export class HandlerStop implements SignalSource {
   /** Whether the handler was listening when the stop came, or saw it afterward. */
   wasHeard = false;

@@ -5,7 +5,6 @@ import { test } from "node:test";
 import { defineJob, defineWorkflow, type JobSettings } from "../../src/library/index.ts";
 import { Application } from "../lifecycle/application.ts";
 
-const once = { retry: { attempts: 1 } };
 const run = (): void => undefined;
 
 async function adviceFor({ pawl }: Pick<Application, "pawl">, id: string): Promise<string[]> {

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { test } from "node:test";
-import { GiveUp, Retry, connect, defineJob, toHandlers } from "../../src/library/index.ts";
+import { Retry, connect, defineJob } from "../../src/library/index.ts";
 import { Lifetime } from "../../src/library/lifetime.ts";
 import { ProcessWorkers } from "../../src/library/node/process-workers.ts";
 import { TestSystem } from "../worker/fixtures.ts";
-import { Scripted, dated } from "./support.ts";
+import { Scripted } from "./support.ts";
 
 const mail = defineJob("mail", { run: (payload: number) => payload });
 

@@ -29,7 +29,7 @@ export const restoring: readonly Mutant[] = [
   }),
   mutant("H15", "a waiting at-most-once execution starts after a restore", plannerRestored, {
     file: "src/jobs/apply/applyrestored.ts",
-    find: 'state.classOfLive(slot).delivery === "at_most_once" || (occupies',
+    find: "mayBeAtMostOnce(state, slot) || (occupies",
     put: "(occupies",
   }),
   mutant("H15", "a lost last attempt is retried after a restore", plannerRestored, {
@@ -79,7 +79,7 @@ export const restoring: readonly Mutant[] = [
   }),
   mutant("H16.2 H15", "at_most_once is retried", jobsTimelines, {
     file: "src/jobs/apply/applyitems.ts",
-    find: '  if (spec.delivery === "at_most_once") return false;\n',
+    find: "  if (isAtMostOnce(state, slot)) return false;\n",
     put: "",
   }),
 ];

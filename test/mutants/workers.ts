@@ -52,7 +52,7 @@ export const attaching: readonly Mutant[] = [
   }),
   mutant("H6m", "an at-most-once start is taken back from a silent worker", dispatchUnconfirmed, {
     file: "src/dispatch/unconfirmed.ts",
-    find: ' && state.classOfLive(slot).delivery !== "at_most_once"',
+    find: " && !isAtMostOnce(state, slot)",
     put: "",
   }),
   mutant("H6m", "a worker continues an attempt that was taken back", attachedWorkers, {
