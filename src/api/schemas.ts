@@ -347,7 +347,7 @@ export const whyQuery = input({
 export const deleteQuery = input({
   running: optional(Type.Enum(["leave", "cancel"])),
   dependants: optional(Type.Enum(["cancel"], { description: "Also delete the jobs that run after it" })),
-  finished: optional(Type.Enum(["leave"], { description: "Leave a finished job alone, and respond with 404" })),
+  finished: optional(Type.Enum(["leave"], { description: "Cancel instead of deleting: respond with 404 for a completed job, and keep the id of one that has begun" })),
   final: optional(Type.Boolean({ description: "Keep its id taken, and also cancel it if it has failed, with a workflow's onCancel" })),
   hold,
 });
@@ -411,7 +411,7 @@ export const errorsQuery = input({ consistency, ...ofDeadLetters, by: optional(T
 export const jobTypesQuery = input({ consistency, namespace: byJob.namespace, job_type: optional(jobType), queue: ofDeadLetters.queue });
 export type DeadLettersQuery = Static<typeof errorsQuery>;
 const executionId = Type.String({ minLength: 1, maxLength: 64, description: "The failed execution. Refused if a newer one has failed" });
-const STEPS = "Whether a redrive keeps the failed run's steps and their keys. Without it, a dead letter with steps is refused";
+const STEPS = "Whether a redrive keeps the failed run's steps and their keys. By default it continues the failed run";
 const steps = optional(Type.Enum(["resume", "fresh"], { description: STEPS }));
 const retrySteps = optional(Type.Array(Type.String({ minLength: 1, maxLength: limits.stepNameMaxBytes }), {
   minItems: 1, maxItems: limits.stepsMax, description: "Resumes, and runs these steps again although their failures are stored",

@@ -129,7 +129,7 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
   );
   // The server's warning advises an API call for lost children, and can't say what became of the hook.
   const warning = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
-  const caution = (hook ?? lost) ? own : warning ? `${warning}.` : reason && undoneText(reason);
+  const caution = (hook ?? lost) ? own : warning ? `${warning}.` : steps !== "fresh" && reason && undoneText(reason);
   return sentences(
     caution && `${caution} Check that first.`,
     steps === "fresh" && effectsText(letter.cancel_effects),
@@ -147,7 +147,7 @@ const isAboutSize = (warning = ""): boolean => SIZE_WARNINGS.includes(warning);
 /** Whether a redrive of several leaves it out, unless it is forced. */
 function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
   const warning = isAboutSize(letter.restart_warning) ? undefined : letter.restart_warning;
-  return (steps === "fresh" && letter.workflow ? (warning ?? letter.needs_force) : letter.may_be_undone) !== undefined;
+  return (steps === "fresh" ? warning : letter.may_be_undone) !== undefined;
 }
 
 /** A resume that can only fail again is left out even with force, because it would repeat the onFailure hook. */

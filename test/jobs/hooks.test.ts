@@ -196,7 +196,8 @@ test("H37d: an at-most-once run whose worker is lost gets a hook, which is retri
   play.machine.result(play.machine.only(FAILURE), "failed");
   assert.equal(play.ask({ kind: "redrive", jobId: FAILURE }), "redriven");
   assert.equal(play.payloadOf(FAILURE).status, "unknown");
-  assert.equal(play.ask({ kind: "redrive", jobId: "j" }), "redriven");
+  assert.match(play.ask({ kind: "redrive", jobId: "j" }), /may have been undone, because it has an onFailure hook/);
+  assert.equal(play.ask({ kind: "redrive", jobId: "j", force: true }), "redriven");
   assert.deepEqual(play.runs, ["j queued", `${FAILURE} running`]);
 });
 

@@ -32,7 +32,7 @@ test("waking a run or its job ends the backoff, and the attempt counts as usual"
     assert.match(wake(play), /already due/);
     assert.equal(play.after(0), "running");
     play.fail(slot, HOUR);
-    assert.deepEqual([play.after(2 * HOUR), play.endings, offered(play)], ["", "failed: boom", "redrive put_aside"]);
+    assert.deepEqual([play.after(2 * HOUR), play.endings, offered(play)], ["", "failed: boom", "redrive put_aside cancel"]);
   }
 });
 

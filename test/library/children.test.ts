@@ -205,14 +205,10 @@ test("a resumed parent starts a cancelled child over only if it is told to", asy
     run: (_: void, { step, sleep }) => step("charge", () => ++charges).then(() => sleep("rest", "2h")),
   });
   await using play = await start(({ call }) => call("it", child, undefined, { deadline: "1h" }), { others: [child] });
-  for (const [retry, expected] of [
-    [[], 1],
-    [["it"], 2],
-  ] as const) {
-    await play.pawl.advance("1d");
-    assert.match((await play.run()).error ?? "", /^the child \S+:it ended as cancelled: /);
-    await play.pawl.client.deadLetters.redrive(play.id, { steps: "resume", ...(retry.length > 0 && { retry: [...retry] }) });
-    await play.pawl.advance();
-    assert.equal(charges, expected);
-  }
+  await play.pawl.advance("1d");
+  assert.match((await play.run()).error ?? "", /^the child \S+:it ended as cancelled: /);
+  await assert.rejects(play.pawl.client.deadLetters.redrive(play.id), { reason: "needs_retry" });
+  await play.pawl.client.deadLetters.redrive(play.id, { retry: ["it"] });
+  await play.pawl.advance();
+  assert.equal(charges, 2);
 });

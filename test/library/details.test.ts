@@ -198,11 +198,11 @@ test("a run that outlasts a `set` keeps its own payload, and is marked", async (
   await pawl.advance("2m");
 });
 
-test("a cancelled job that still runs is listed apart from a new job with its id", async () => {
+test("a deleted job that still runs is listed apart from a new job with its id", async () => {
   await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
   const { id } = await pawl.enqueue(mail, "slow", { key: "a" });
   await pawl.advance("1m");
-  await pawl.cancel(id);
+  await pawl.client.jobs.cancel(id);
   for (const key of "ba") await pawl.enqueue(mail, key, { key, in: "1d" });
   for (const more of [{}, { order: "newest" }, { id }] as const) {
     const [old] = await Array.fromAsync(pawl.jobs(mail).list({ status: "running", details: true, ...more }));

@@ -60,7 +60,7 @@ test("a bulk cancel takes ancestors first, although their descendants have earli
   }
 });
 
-test("a bulk redrive skips a child whose ancestor may have undone its work, and a redrive by id warns", async () => {
+test("a child whose ancestor may have undone its work needs force, by id and in bulk", async () => {
   for (const undoing of ["parent's hook", "grandparent's hook", "grandparent's catch", "nobody"]) {
     const shop = warehouse();
     await using play = await start(
@@ -72,31 +72,23 @@ test("a bulk redrive skips a child whose ancestor may have undone its work, and 
       { others: shop.others, ...(undoing.endsWith("hook") && { onFailure: () => undefined }) },
     );
     const { pawl } = play;
-    const { job_id: id, execution_id: runId, may_be_undone: reason = "none", needs_force: refusal } = await letterOf(pawl, "ship");
+    const { job_id: id, execution_id: runId, may_be_undone: reason = "none", needs_force: refusal = "none" } = await letterOf(pawl, "ship");
     shop.isDown = false;
     const { changed, refusals } = await pawl.jobs(shop.ship).redrive();
-    assert.deepEqual([changed, refusal], [Number(undoing === "nobody"), undefined], undoing);
+    assert.deepEqual([changed, refusal], [Number(undoing === "nobody"), reason], undoing);
     if (undoing === "nobody") continue;
     const texts = [
       refusals[0]?.message,
       (await pawl.client.deadLetters.redriveAll([{ job_id: id, execution_id: runId as string }])).refused[0]?.message,
       (await pawl.client.jobs.why(id)).text,
-      (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
-      (await pawl.client.deadLetters.redrive(id, { idempotencyKey: "k" })).warning,
+      await pawl.client.deadLetters.redrive(id).then(String, String),
+      (await pawl.client.deadLetters.redriveAll([{ job_id: id }])).refused[0]?.message,
     ];
     for (const text of texts) assert.ok(text?.includes(`may have been undone, because ${reason}`), text);
+    assert.equal((await pawl.client.deadLetters.redrive(id, { force: true })).warning, undefined);
     await pawl.advance();
     assert.deepEqual(shop.done, ["ship"]);
   }
-});
-
-test("a list of bare job ids is redriven by id, with warnings", async () => {
-  const shop = warehouse();
-  await using play = await start(({ call }) => call("it", shop.ship), { others: shop.others, onFailure: () => undefined });
-  const { job_id: id } = await letterOf(play.pawl, "ship");
-  const { redriven, warnings } = await play.pawl.client.deadLetters.redriveAll([{ job_id: id }], { steps: "resume" });
-  assert.equal(redriven, 1);
-  assert.match(warnings?.[0]?.message ?? "", /may have been undone/);
 });
 
 test("force works in bulk, and a parent's resume resumes its descendants", async () => {
@@ -125,7 +117,7 @@ test("a saga that has refunded says that resuming won't ship, and a bulk retry d
   for (const choice of [{ steps: "resume" }, { retry: ["ship"] }] as const) {
     assert.equal((await deadLetters.redriveAll([{ job_id: play.id, execution_id: runId as string }], choice)).redriven, 0);
   }
-  assert.match((await deadLetters.redrive(play.id, { steps: "resume" })).warning ?? "", /Resuming won't run ship again/);
+  await assert.rejects(deadLetters.redrive(play.id), { reason: "needs_force", message: /Resuming won't run ship again/ });
 });
 
 test("whatever was done to a failed child, its parent can resume, and repeats the child's work only if it is told to", async () => {
@@ -146,7 +138,7 @@ test("whatever was done to a failed child, its parent can resume, and repeats th
       await pawl.advance(move === "expire" ? "2h" : "1s");
       // The test clock doesn't stop for `keep`, whose removal takes a few rounds.
       for (let round = 0; round < 5; round++) await pawl.advance("1m");
-      const isGone = move === "aside" || (type === "packed" && move !== "redrive");
+      const isGone = move === "aside" || move === "delete" || (type === "packed" && move === "expire");
       assert.deepEqual((await letterOf(pawl, "flow")).needs_retry, isGone ? ["it"] : undefined, `${type} ${move}`);
       if (isGone) await assert.rejects(deadLetters.redrive(id, { steps: "resume" }), { field: "retry", message: /repeats/ });
       await pawl.jobs().redrive({ id, steps: "resume", ...(isGone && { retry: ["it"] }) });
@@ -171,7 +163,7 @@ test("deleting a descendant and forcing the resume by id repairs a workflow, as 
     await jobs.cancel(child);
     const runId = (await letterOf(pawl, "flow")).execution_id as string;
     assert.equal((await deadLetters.redriveAll([{ job_id: id, execution_id: runId }], forced)).redriven, 0);
-    assert.match((await deadLetters.redrive(id, forced)).warning ?? "", /starts over and repeats its work: it$/);
+    await deadLetters.redrive(id, forced);
     assert.deepEqual([await pawl.result(id), shop.done], ["sent", ["pack", "pack", "ship"]]);
   }
 });
@@ -186,8 +178,8 @@ test("naming a call also starts over the descendant that was set aside or cancel
     await pawl.advance("1h");
     await pawl.jobs(shop.ship).setAside();
     shop.isDown = false;
-    const { refusals, warnings = [] } = await pawl.jobs().redrive({ id, steps: "resume" });
-    assert.match((isCancelled ? warnings : refusals)[0]?.message ?? "", /repeats its work; to do so, resume with retry: it$/);
+    const { refusals } = await pawl.jobs().redrive({ id, steps: "resume" });
+    assert.match(refusals[0]?.message ?? "", /repeats its work; to do so, resume with retry: it$/);
     await pawl.advance("1s");
     assert.deepEqual(shop.done, []);
     await pawl.jobs().redrive({ id, retry: ["it"] });
@@ -219,7 +211,7 @@ test("a child that is deleted between its parent's resume and the call doesn't s
   assert.deepEqual([await play.pawl.result(play.id), shop.done], ["sent", ["pack", "pack", "ship"]]);
 });
 
-test("a hook whose job has completed since still runs, with a warning", async () => {
+test("a hook whose job has completed since needs force", async () => {
   let isDown = true;
   const seen: string[] = [];
   const work = (what: string) => () => (isDown ? down() : seen.push(what));
@@ -228,18 +220,19 @@ test("a hook whose job has completed since still runs, with a warning", async ()
   await pawl.enqueue(scan);
   await pawl.advance("1d");
   isDown = false;
-  assert.equal((await pawl.jobs(scan).redrive()).warnings, undefined);
+  await pawl.jobs(scan).redrive({ force: true });
   await pawl.advance("1s");
-  assert.match((await pawl.jobs().redrive()).warnings?.[0]?.message ?? "", /has completed since/);
+  assert.match((await pawl.jobs().redrive()).refusals[0]?.message ?? "", /has completed since/);
+  await pawl.jobs().redrive({ force: true });
   await pawl.advance("1s");
   assert.deepEqual(seen, ["run", "hook"]);
 });
 
-test("a new time for a workflow that has begun warns of the second run", async () => {
+test("a new time for a workflow that has begun is refused, since it would add a run", async () => {
   await using play = await start(({ sleep }) => sleep("rest", "1d"));
   const { jobs } = play.pawl.client;
   assert.equal((await jobs.update(play.id, { description: "late" })).warning, undefined);
-  assert.match((await jobs.update(play.id, { schedule_time: "2027-03-01T01:00:00Z" })).warning ?? "", /repeats every step/);
+  await assert.rejects(jobs.update(play.id, { schedule_time: "2027-03-01T01:00:00Z" }), { reason: "needs_restart" });
 });
 
 test("a parent hears that its child was cancelled only once the grandchild has ended", async () => {
@@ -284,7 +277,7 @@ test("a final cancellation ends a workflow with its hook even if it has failed, 
     assert.deepEqual(seen, [{ payment: { topic: "paid", value: 0 }, note: { topic: "note", value: 1 } }]);
     assert.deepEqual([play.notes, (await pawl.status(id)).status], [["0 charge"], "cancelled"]);
     if (isFailed) assert.match((await pawl.client.jobs.why(id)).text, /^It was cancelled after it had failed/);
-    assert.match((await pawl.client.jobs.why(id)).next_step ?? "", /cancelled permanently/);
+    assert.match((await pawl.client.jobs.why(id)).next_step ?? "", /keeps its ID/);
     await pawl.client.jobs.cancel(id);
     assert.equal((await pawl.enqueue(job, undefined, { key: "k" })).status, "submitted");
   }
@@ -301,7 +294,7 @@ test("a bulk cancel that stops attempts also stops a child that went with its pa
   assert.deepEqual(play.notes, ["4 true"]);
 });
 
-test("a resume warns of a child that the failure has stopped, and starts it over if it is named", async () => {
+test("a resume is refused if the failure has stopped a child, and starts it over if it is named", async () => {
   for (const way of ["stopOnFailure", "stopWork", "refund"]) {
     for (const isNamed of [false, true]) {
       const shop = warehouse();
@@ -324,9 +317,10 @@ test("a resume warns of a child that the failure has stopped, and starts it over
       assert.match(advice, way === "refund" ? /after bill failed, these also ended: ship, refund;/ : /--retry ship$/, way);
       shop.isDown = false;
       const retry = [...(way === "refund" ? ["bill"] : []), ...(isNamed ? ["ship"] : [])];
-      const { warning = "" } = await pawl.client.deadLetters.redrive(id, { steps: "resume", ...(retry.length > 0 && { retry }) });
+      const choice = { force: way === "refund", ...(retry.length > 0 && { retry }) };
+      const reply = await pawl.client.deadLetters.redrive(id, choice).then(String, String);
       await pawl.advance("1m");
-      const seen = [warning.endsWith("retry: ship"), (await pawl.status(id)).status, shop.done];
+      const seen = [reply.endsWith("retry: ship"), (await pawl.status(id)).status, shop.done];
       assert.deepEqual(seen, isNamed ? [false, "completed", ["ship"]] : [true, "failed", []], way);
     }
   }

@@ -92,7 +92,7 @@ test("cancel() with `running` stops the attempt, and the next run under its key 
   await pawl.enqueue(scan, "a", { key: 1 });
   await pawl.advance("1s");
   assert.equal(await pawl.cancel(scan, 1, { running: true }), true);
-  const next = await pawl.enqueue(scan, "b", { key: 1 });
+  const next = await pawl.set(scan, "b", { key: 1 });
   await pawl.advance("30s");
   assert.equal((await pawl.status(next)).status, "scheduled");
   await pawl.advance("2m");

@@ -203,7 +203,6 @@ test("a restart with keepSignals passes on what a waiting or failed run hasn't r
     await pawl.signal(id, "a", 3);
     isFirst = false;
     await assert.rejects(pawl.client.jobs.trigger(id, { keep_signals: true }), /needs restart/);
-    await assert.rejects(pawl.set(job, undefined, { key: "k", every: "1h", restart: true, keepSignals: true }), /only to a one-off job/);
     if (way === "set") await pawl.set(job, undefined, { key: "k", restart: true, keepSignals: true });
     else await pawl.client.jobs.trigger(id, { restart: true, keep_signals: true });
     await pawl.signal(id, "a", 4);

@@ -255,7 +255,7 @@ test("a run names the step that failed, and a redrive can retry its stored failu
   isDown = false;
   await assert.rejects(deadLetters.redrive(id, { retry: ["charge"] }), /no step named charge has failed; these have: ship/);
   await assert.rejects(deadLetters.redrive(id, { retry: ["ship"], steps: "fresh" }), { code: "unprocessable" });
-  await deadLetters.redrive(id, { retry: ["ship"] });
+  await deadLetters.redrive(id, { retry: ["ship"], force: true });
   await pawl.advance();
   const { status, warning, failed_step: failed } = await newest();
   assert.deepEqual([status, failed, calls.length, calls[1]], ["completed", undefined, 5, calls[4]]);

@@ -90,10 +90,10 @@ test("a resume that retries the failure also continues what it stopped", async (
   assert.deepEqual(await play.pawl.result(play.id), [true, true]);
 });
 
-test("with stopOnFailure, onFailure waits for all descendants, even if the dead letter is deleted meanwhile", async () => {
+test("onFailure waits for all descendants, even if the dead letter is deleted meanwhile", async () => {
   const after = ["10 shipped", "10 shipped", '10 {"ship":"shipped"}'];
   for (const [stopOnFailure, isDeleted, expected] of [
-    [false, false, ["1 {}", "10 shipped", "10 shipped"]],
+    [false, false, ["10 shipped", "10 shipped", '10 {"ship":"shipped","parcel":"shipped"}']],
     [true, false, after],
     [true, true, after],
   ] as const) {

@@ -190,10 +190,10 @@ test("a resumed run retries a failure only if nothing followed it, and needs for
     const { deadLetters } = play.pawl.client;
     isDown = false;
     await assert.rejects(play.pawl.set(play.job, undefined, { key: "k" }), /has failed; redrive it/);
-    await assert.rejects(deadLetters.redrive(play.id), /say whether to resume/);
-    const force = sequel === "outside" || sequel === "hook";
+    const force = sequel !== "nothing";
+    if (force) await assert.rejects(deadLetters.redrive(play.id), { reason: "needs_force" });
     const refusal = sequel === "hook" ? /undone.* It ran charge, ship \(failed\)\./ : /may have been undone.* It ran charge\./;
-    if (force) await assert.rejects(deadLetters.redrive(play.id, { steps: "fresh" }), refusal);
+    if (force && sequel !== "refund") await assert.rejects(deadLetters.redrive(play.id, { steps: "fresh" }), refusal);
     if (force) assert.equal((await deadLetters.redriveAll([{ job_id: play.id }], { steps: "resume" })).refused[0]?.job_id, play.id);
     await deadLetters.redrive(play.id, { steps: "resume", force });
     await play.pawl.advance();

@@ -227,7 +227,7 @@ test("a row's own column, or an option that is switched off in words, is no dry 
 test("Python's cancel has a dry run, and its other calls refuse one", needsPython(), async (t) => {
   await using shop = await Shop.open(t, ["c0"]);
   const before = await shop.snapshot();
-  assert.equal((await runPython(["-c", PYTHON_CALLS], shop.env)).trim(), "[True, True, False, True]");
+  assert.equal((await runPython(["-c", PYTHON_CALLS], shop.env)).trim(), "[True, True, True, True]");
   assert.deepEqual(await shop.changedSince(before), []);
 });
 

@@ -92,8 +92,8 @@ export class JobApi {
       trigger: ["POST", `${job}/trigger`],
       wake: ["POST", `${job}/wake`],
       redrive: ["POST", `${letter}/redrive`],
-      "redrive and resume": ["POST", `${letter}/redrive`, { steps: "resume" }],
-      "redrive afresh": ["POST", `${letter}/redrive`, { steps: "fresh" }],
+      "redrive and resume": ["POST", `${letter}/redrive`, { steps: "resume", force: true }],
+      "redrive afresh": ["POST", `${letter}/redrive`, { steps: "fresh", force: true }],
       summarize: ["POST", "/job-groups/summarize", { job_type: "noop", key: "key", summary_type: type }],
       erase: ["POST", "/erasures", { job_id: jobId }],
       "set aside": ["DELETE", letter],
@@ -119,8 +119,8 @@ export class JobApi {
     return runs.filter(({ status }) => status === "queued" || status === "running").sort((a, b) => sequenceOf(a) - sequenceOf(b));
   }
 
-  async executingRun(): Promise<string | undefined> {
-    return (await this.unfinishedRuns()).find(({ status }) => status === "running")?.["execution_id"];
+  async executingRun(field = "execution_id"): Promise<string | undefined> {
+    return (await this.unfinishedRuns()).find(({ status }) => status === "running")?.[field];
   }
 
   async views(): Promise<Views> {

@@ -28,13 +28,13 @@ function* cancellationIsFinal({ moves }: FamilyCase, story: Story): Iterable<str
 function* refundedOrdersStay({ moves, refund }: FamilyCase, story: Story): Iterable<string> {
   if (moves.some(([action]) => action === "trigger")) return;
   let isRefunded = false;
-  for (const [at, { effects, reply }] of [story.start, ...story.moves, story.end].entries()) {
+  for (const [at, { effects }] of [story.start, ...story.moves, story.end].entries()) {
     const [action = "waiting", , how = ""] = moves[at - 1] ?? [];
     for (const effect of effects) {
       if (effect === refund || effect === "order onCancel") isRefunded = true;
       // Whoever refunded has started over, and charged again.
       if (effect === "order step" || effect === refund.replace(/ .*/, " step")) isRefunded = false;
-      if (effect === "shipment step" && isRefunded && reply !== "warned") yield `${action} ${how} ships a refunded order without a warning`;
+      if (effect === "shipment step" && isRefunded) yield `${action} ${how} ships a refunded order`;
     }
   }
 }

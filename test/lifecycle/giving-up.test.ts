@@ -31,7 +31,7 @@ test("a final cancellation in bulk refunds failed and unfinished orders once, an
   await using shop = await Shop.open(t, ["c0", "c1"]);
   const { pawl, order } = shop;
   const line = "job rm --type order --select customer=c0,region=eu";
-  assert.match((await shop.type(`${line} --dry-run`)).stderr, /^This runs 1 onCancel hook.*keys become free/);
+  assert.match((await shop.type(`${line} --dry-run`)).stderr, /^This runs 1 onCancel hook.*keeps its id and key if it has begun/);
   for (const flags of ["--final --dry-run", "--final"]) {
     assert.match((await shop.type(`${line} ${flags}`)).stderr, /^This runs 2 onCancel hooks.*keys stay taken/);
   }

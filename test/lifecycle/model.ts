@@ -52,6 +52,8 @@ export type Job = {
   /** The status that a one-off job has once it is finished. */
   ending?: Ending;
   wasSet?: boolean;
+  /** Whether a cancelled job's id stays taken. It is undecided until the attempt that was cancelled has ended. */
+  idClaim?: "kept" | "undecided" | undefined;
   /** A summary that was asked to run again waits for its hook, as a one-off job does. */
   isRepeated?: boolean;
   /** Its revisions went with an erasure, and with them the record of a deletion. */
@@ -64,7 +66,7 @@ export type Job = {
   inSet?: "declared" | "removed" | undefined;
   /** Counted once a failing run has been replaced. */
   failuresInRow?: number | undefined;
-  deadLetter?: Pick<Run, "payload" | "hasSteps" | "isExtra"> | undefined;
+  deadLetter?: (Pick<Run, "payload" | "hasSteps" | "isExtra"> & { readonly ending: Ending }) | undefined;
   /** How the run for a one-off job's current time ended. */
   outcome?: { readonly ending: Ending; readonly payload: number; readonly isErased?: true } | undefined;
 };
@@ -116,7 +118,7 @@ export function isFinished(model: Model): boolean {
   return model.job?.nextMs === Infinity && !model.job.isDue && !model.job.isPaused && ownRuns(model).length === 0;
 }
 
-/** Whether the id is free for a new job. */
+/** Whether the job has expired or was cancelled. Its id is then free, unless it has a claim to it. */
 export function isGone(model: Model): boolean {
   return model.job === undefined || model.job.isDeleted || (isFinished(model) && model.job.ending === "cancelled");
 }
@@ -130,13 +132,24 @@ export function addRun(model: Model, { generation, payload }: Job, fields: Parti
   model.runs.push({ generation, payload, isExtra: false, phase: "queued", untilMs: Infinity, hasSteps: false, ...counts, ...fields });
 }
 
+/** A cancelled job keeps its id if its work may have had an effect. */
+function decideId(model: Model, job: Job, run: Run, ending: Ending, getsHook: boolean): void {
+  if (model.kind !== "one-off") return;
+  const hasWorked = run.lastBecause !== "replaced" && (getsHook || run.hasSteps || ending === "completed" || ending === "unknown");
+  const endsJob = ending === "cancelled" && !job.isDeleted && job.nextMs === Infinity && !job.isDue;
+  if (hasWorked && (endsJob || job.idClaim === "undecided")) job.idClaim = "kept";
+  if (job.idClaim === "undecided" && ownRuns(model).length === 0) job.idClaim = undefined;
+}
+
 export function endRun(model: Model, run: Run, ending: Ending): void {
   const { job } = model;
   model.runs = model.runs.filter((each) => each !== run);
-  if (model.hasHooks && ending !== "completed" && run.attempts > 0 && !run.isWaived) {
+  const getsHook = model.hasHooks === true && ending !== "completed" && run.attempts > 0 && !run.isWaived;
+  if (getsHook) {
     model.hooks = [...model.hooks, `payload ${run.payload}, ${ending === "cancelled" ? "onCancel" : "onFailure"}`];
   }
   if (job?.generation !== run.generation) return;
+  decideId(model, job, run, ending, getsHook);
   if (!run.isExtra && run.lastBecause !== "replaced") job.outcome = { ending, payload: run.payload };
   job.lastEnding = ending;
   if (!run.isExtra || ending !== "cancelled") job.ending = ending;
@@ -144,7 +157,7 @@ export function endRun(model: Model, run: Run, ending: Ending): void {
   // The summary has already run for the failure, and may or may not wait for a redrive.
   model.isUndecided ||= model.kind === "group item" && ending === "cancelled" && job.deadLetter !== undefined && isFinished(model);
   if (job.isDeleted || ending === "cancelled") return;
-  job.deadLetter = ending === "completed" ? undefined : { payload: run.payload, hasSteps: run.hasSteps, isExtra: run.isExtra };
+  job.deadLetter = ending === "completed" ? undefined : { payload: run.payload, hasSteps: run.hasSteps, isExtra: run.isExtra, ending };
   job.failuresInRow = undefined;
   if (ending !== "completed") model.alerts++;
 }

@@ -90,11 +90,34 @@ function stop(model: Model, run: Run): void {
   else endRun(model, run, "cancelled");
 }
 
-function cancel(job: Job, model: Model): string {
+function remove(job: Job, model: Model): string {
   job.wasDeletedLate = isFinished(model);
   Object.assign(job, { isDeleted: true, nextMs: Infinity, isDue: false, deadLetter: undefined, failuresInRow: undefined });
   retire(model, "deleted");
   return "cancelled";
+}
+
+const hasBegun = (run: Run): boolean => run.lastBecause !== "replaced" && (run.attempts > 0 || run.hasSteps);
+
+function cancel(job: Job, model: Model): string {
+  if (model.kind !== "one-off" || job.isDeleted) return remove(job, model);
+  const letter = job.deadLetter;
+  const hasWorked = letter !== undefined && (letter.hasSteps || letter.isExtra || letter.ending === "unknown" || model.hasHooks === true);
+  job.idClaim = hasWorked ? "kept" : ownRuns(model).some(hasBegun) ? "undecided" : undefined;
+  return remove(job, model);
+}
+
+/** Cancelling one job also ends its dead letter, unless its onCancel could undo something twice. */
+function isCancellable(model: Model): boolean {
+  const { job } = model;
+  if (job === undefined || job.isDeleted) return false;
+  return !isFinished(model) || (job.deadLetter !== undefined && model.kind !== "copy" && !(model.hasHooks && job.deadLetter.hasSteps));
+}
+
+function isBeingCancelled(model: Model): boolean {
+  const [run, other] = ownRuns(model);
+  const isLast = runsOnce(model) && model.job?.nextMs === Infinity && !model.job.isDue && other === undefined;
+  return isLast && run?.isStopping === true && run.lastBecause !== "replaced" && !model.job?.isDeleted;
 }
 
 function nextHourMs({ nowMs }: Model): number {
@@ -118,6 +141,7 @@ function set(model: Model, inMs: number): string {
   }
   if ((!isOneOff(model) && model.kind !== "recurring") || (job.inSet !== undefined && !job.isDeleted)) return "refused";
   job.inSet = undefined;
+  job.idClaim = undefined;
   const reply = job.isDeleted ? "submitted" : "replaced";
   if (job.isDeleted || isFinished(model)) job.isPaused = false;
   if (isOneOff(model) || job.isDeleted) {
@@ -134,7 +158,7 @@ function set(model: Model, inMs: number): string {
 function redrive(model: Model, steps?: "resume" | "fresh"): string {
   const { job } = model;
   const letter = job?.deadLetter;
-  if (job === undefined || letter === undefined || (letter.hasSteps && steps === undefined)) return "refused";
+  if (job === undefined || letter === undefined || ((letter.hasSteps || model.hasHooks) && steps === undefined)) return "refused";
   if (steps === "resume" && letter.payload !== job.payload) return "refused";
   if (isOneOff(model) && job.wasSet && (job.outcome === undefined || ownRuns(model).length > 0)) return "refused";
   job.deadLetter = undefined;
@@ -168,11 +192,17 @@ function unlessPaused(apply: Move["apply"]): Move["apply"] {
 /** Only these kinds come back under their id in the way that they were first created. */
 const isWritable = (model: Model): boolean => ["one-off", "recurring"].includes(model.kind) || !isGone(model);
 
+/** Without force, a resumed handler must reach its stored steps, and this one never does. */
+const canRedrive = ({ job, hasHooks }: Model): boolean => job?.deadLetter?.hasSteps !== true || hasHooks === true;
+const needsForce = ({ job, hasHooks }: Model): boolean => job?.deadLetter !== undefined && (job.deadLetter.hasSteps || hasHooks === true);
+
 export const moves = {
   "enqueue again": {
     when: isWritable,
     apply(model) {
-      if (!isGone(model)) return "kept";
+      const isUndecided = model.job?.idClaim === "undecided" || (model.kind === "one-off" && isBeingCancelled(model));
+      if (isUndecided && !ownRuns(model).some((run) => run.hasSteps)) return "refused";
+      if (!isGone(model) || model.job?.idClaim !== undefined) return "kept";
       create(model, isOneOff(model) ? model.nowMs : nextHourMs(model));
       return "submitted";
     },
@@ -182,7 +212,7 @@ export const moves = {
     apply(model) {
       const { job } = model;
       const isUnfinished = job !== undefined && !isGone(model) && (job.nextMs < Infinity || job.isDue || ownRuns(model).length > 0);
-      if (isUnfinished || job?.deadLetter?.hasSteps) return "kept";
+      if ((isUnfinished && !isBeingCancelled(model)) || job?.deadLetter?.hasSteps) return "kept";
       set(model, 0);
       return "submitted";
     },
@@ -210,12 +240,13 @@ export const moves = {
   set: { when: isWritable, apply: (model) => set(model, 0) },
   "set for later": { when: (model) => isOneOff(model) && isWritable(model), apply: (model) => set(model, settings.delayMs) },
   update: onUnfinished(update),
-  cancel: onUnfinished(cancel),
+  cancel: { apply: (model) => (isCancellable(model) ? cancel(model.job as Job, model) : "refused") },
   "delete and stop": {
     apply(model) {
       const { job } = model;
-      if (job === undefined || (isGone(model) && ownRuns(model).length === 0)) return "refused";
-      cancel(job, model);
+      if (job === undefined || (isGone(model) && ownRuns(model).length === 0 && job.idClaim === undefined)) return "refused";
+      job.idClaim = undefined;
+      remove(job, model);
       for (const run of ownRuns(model)) stop(model, run);
       return "cancelled";
     },
@@ -223,7 +254,7 @@ export const moves = {
   "cancel and stop": {
     apply(model) {
       const { job } = model;
-      if (job === undefined || (ownRuns(model).length === 0 && (isGone(model) || isFinished(model)))) return "refused";
+      if (job === undefined || (ownRuns(model).length === 0 && !isCancellable(model))) return "refused";
       cancel(job, model);
       for (const run of ownRuns(model)) stop(model, run);
       return "cancelled";
@@ -254,6 +285,7 @@ export const moves = {
   trigger: {
     when: ({ runs }) => runs.length < 3,
     ...onUnfinished((job, model) => {
+      if (isOneOff(model) && ownRuns(model).some((run) => run.hasSteps && run.lastBecause !== "replaced")) return "refused";
       queueIfDue(model, job);
       addRun(model, job, { isExtra: true });
       return "triggered";
@@ -268,13 +300,13 @@ export const moves = {
     job.nextMs = model.nowMs;
     return "woken";
   }),
-  redrive: { apply: (model) => redrive(model) },
-  "redrive and resume": { when: ({ job }) => job?.deadLetter?.hasSteps === true, apply: (model) => redrive(model, "resume") },
-  "redrive afresh": { when: ({ job }) => job?.deadLetter?.hasSteps === true, apply: (model) => redrive(model, "fresh") },
+  redrive: { when: canRedrive, apply: (model) => redrive(model) },
+  "redrive and resume": { when: needsForce, apply: (model) => redrive(model, "resume") },
+  "redrive afresh": { when: needsForce, apply: (model) => redrive(model, "fresh") },
   "set aside": { apply: setAside },
   "cancel all": inBulk(onUnfinished(cancel).apply),
   "wake all": inBulk(unlessPaused(endBackoffs)),
-  "redrive all": inBulk(unlessPaused(redrive)),
+  "redrive all": { ...inBulk(unlessPaused(redrive)), when: (model) => model.kind !== "copy" && canRedrive(model) },
   "set aside all": inBulk(setAside),
   erase: {
     when: (model) => model.kind === "one-off" && model.runs.length === ownRuns(model).length && model.hooks.length === 0,

@@ -29,6 +29,11 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
   ["an erased job keeps its id, and can be set", "one-off", "erase", "wait", "succeed", "erase", "enqueue again", "set", "succeed"],
   ["an erased job can't be redriven", "one-off", "wait", "throw", "wait", "throw", "erase", "redrive", "set"],
   ["a cancelled job is erased once its attempt has ended", "one-off", "wait", "cancel", "erase", "succeed", "erase", "enqueue again"],
+  ["a job that completes despite a cancellation keeps its id", "one-off", "wait", "cancel", "enqueue again", "succeed", "enqueue again"],
+  ["a job that a cancellation keeps from retrying frees its id", "one-off", "wait", "cancel", "throw", "enqueue again"],
+  ["a job with steps keeps its id until it is deleted", "one-off", "wait", "step and sleep", "cancel", "enqueue again", "delete and stop"],
+  ["stopping the run of a job with steps keeps its id", "one-off", "wait", "step and sleep", "stop the run", "enqueue again"],
+  ["a cancellation ends a dead letter", "one-off", "wait", "throw", "wait", "throw", "cancel", "redrive", "enqueue again"],
   ["a group's item can be cancelled", "group item", "cancel"],
 ];
 

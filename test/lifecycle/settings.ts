@@ -134,11 +134,14 @@ async function droppedSettings(settings: Settings, wayName: WayName, isAged: boo
   await advance(1);
   const isRepeated = runs.length > count;
   if (isRepeated && !("unique" in settings) && !wayName.startsWith("set")) throw new Error("repeating the call repeats the job");
-  const effects: Settings = { keep: !isResultKept, unique: isRepeated || way.isRecurring === true };
+  // A child runs once for its call, and a summary once for its group, however late.
+  const isSummary = wayName === "a group's summary";
+  const effects: Settings = { keep: !isResultKept, unique: isRepeated || way.isRecurring === true || isSummary || wayName === "call" };
   const output = await Promise.all(
     (await app.pawl.runs(cast.caller)).map((run) => app.pawl.client.executions.logs(String(run.execution_id))),
   );
   const said = JSON.stringify([app.warnings, output]);
   const hasEffect = (name: string): boolean => contains(shown, sampleOf(name).shown) && effects[name] !== false;
-  return Object.keys(settings).filter((name) => !hasEffect(name) && !said.includes(`\`${name}\``));
+  const expected = Object.keys(settings).filter((name) => !isSummary || name !== "misfire");
+  return expected.filter((name) => !hasEffect(name) && !said.includes(`\`${name}\``));
 }

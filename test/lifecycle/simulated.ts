@@ -29,7 +29,7 @@ export class SimulatedJob {
   private readonly subject: Subject;
   private readonly simulation: simulate.Simulation;
   readonly api: JobApi;
-  /** Tells the newest handler of each run how to end. */
+  /** Tells each handler how to end, by its fencing token. */
   private readonly handlers = new Map<string, (how: MoveName) => void>();
   private calls: string[] = [];
   private alerts = 0;
@@ -49,7 +49,7 @@ export class SimulatedJob {
     // A handler waits for the next move, so the clock must not wait for the handler.
     Object.defineProperty(this.simulation["userCode"], "busy", { value: undefined });
     this.api = new JobApi(this.send, subject, {
-      jobId: subject.kind === "summary" ? "default:work:key:of:noop" : ITEM,
+      jobId: subject.kind === "summary" ? "default:work:key:of:noop" : subject.kind === "one-off" ? "default:work:key" : ITEM,
       type: "work",
       node: WORKER,
     });
@@ -95,16 +95,16 @@ export class SimulatedJob {
     await this.passTo(0);
   }
 
-  private async work({ executionId, attempt, payload, signal, step, sleep }: SimulatedContext): Promise<string> {
+  private async work({ fencingToken, attempt, payload, signal, step, sleep }: SimulatedContext): Promise<string> {
     this.calls.push(`payload ${String(payload)}, attempt ${attempt}`);
     const how = await new Promise<MoveName>((resolve) => {
-      this.handlers.set(executionId, resolve);
+      this.handlers.set(String(fencingToken), resolve);
       signal.addEventListener("abort", () => this.isDeaf || resolve("throw"));
     });
     if (how === "throw") throw new Error("broken");
     if (how === "step and sleep") {
-      await step(`step ${executionId} ${attempt}`, () => attempt);
-      await sleep(`sleep ${executionId} ${attempt}`, settings.sleepMs);
+      await step(`step ${fencingToken}`, () => attempt);
+      await sleep(`sleep ${fencingToken}`, settings.sleepMs);
     }
     return `payload ${String(payload)}`;
   }
@@ -136,7 +136,7 @@ export class SimulatedJob {
     const reply = await this.api.act(name, payload, this.simulation.clock.nowMs);
     if (name === "lose the worker") this.simulation["cluster"].crash(WORKER);
     if (name === "start the worker") this.simulation["cluster"].restart(WORKER);
-    if (attemptEnds.includes(name)) this.handlers.get(String(await this.api.executingRun()))?.(name);
+    if (attemptEnds.includes(name)) this.handlers.get(String(await this.api.executingRun("fencing_token")))?.(name);
     // A handler goes to sleep a few turns of the event loop later.
     for (let turn = 0; name === "step and sleep" && turn < 3; turn++) await new Promise(setImmediate);
     if (name === "expire") await this.expireBy(endMs);

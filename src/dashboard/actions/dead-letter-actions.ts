@@ -17,7 +17,7 @@ export function redriveAction(seen: SeenFailures, steps?: "resume" | "fresh", re
   // A redrive of several forces only if the user ticks a box.
   const only = seen.size === 1 ? [...seen.values()][0] : undefined;
   const doubt = steps === "fresh" ? only?.restart_warning : only?.needs_retry ? undefined : only?.redrive_warning;
-  const undone = only?.needs_force ?? doubt;
+  const undone = steps === "fresh" ? doubt : (only?.needs_force ?? doubt);
   const caution = only && redriveText(only, steps, timeText);
   const names = retry ? [retry] : steps === "resume" ? only?.needs_retry : undefined;
   const flags = [...(names?.flatMap((name) => ["--retry", name]) ?? (steps ? [`--${steps}`] : [])), ...(undone ? ["--force"] : [])];

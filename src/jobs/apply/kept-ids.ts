@@ -63,7 +63,9 @@ export function hasSteps(state: State, slot: number): boolean {
 export function hasFailedAfterWork(state: State, definition: Definition, letter: DeadLetterRow): boolean {
   if (letter.parent !== undefined || !isOwnId(state, definition)) return false;
   const { count = 0, isWorkflow: hasBegun = false } = letter.steps ?? {};
-  return hasBegun || count > 0 || endings[letter.ending] === "unknown" || onFailureOf(state, definition.jobId, letter) !== undefined;
+  // The job's own run may have completed before an extra one failed.
+  const mayHaveWorked = hasBegun || count > 0 || letter.isExtra === true || endings[letter.ending] === "unknown";
+  return mayHaveWorked || onFailureOf(state, definition.jobId, letter) !== undefined;
 }
 
 /** Called before a job is cancelled. Returns whether its id stays taken, at least until its runs have ended. */
