@@ -321,7 +321,7 @@ test("a resume is refused if the failure has stopped a child, and starts it over
       const reply = await pawl.client.deadLetters.redrive(id, choice).then(String, String);
       await pawl.advance("1m");
       const seen = [reply.endsWith("retry: ship"), (await pawl.status(id)).status, shop.done];
-      assert.deepEqual(seen, isNamed ? [false, "completed", ["ship"]] : [true, "failed", []], way);
+      assert.deepEqual(seen, isNamed ? [false, "completed", ["ship"]] : [way !== "refund", "failed", []], way);
     }
   }
 });

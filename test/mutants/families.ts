@@ -39,7 +39,7 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/apply/executions.ts", find: "how === ending.failed && owesOnCancel(state, slot)", put: "false",
   }),
   mutant("H44f", "a final cancellation frees the id", library, {
-    file: "src/jobs/apply/final-cancel.ts", find: "keepsId: true", put: "keepsId: false",
+    file: "src/jobs/apply/kept-ids.ts", find: "keepsId: true, isOnHold", put: "keepsId: false, isOnHold",
   }),
   mutant("H44f", "a final cancellation in bulk frees the ids of unfinished jobs", givingUp, {
     file: "src/jobs/apply/applyoperations.ts", find: "keepId(state, jobId)", put: "void 0",

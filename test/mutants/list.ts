@@ -60,6 +60,7 @@ import { families } from "./families.ts";
 import { targets } from "./targets.ts";
 import { space } from "./space.ts";
 import { workerDefinitions } from "./worker-definitions.ts";
+import { defaults } from "./defaults.ts";
 
 export const mutants: readonly Mutant[] = [
   ...elections,
@@ -109,6 +110,7 @@ export const mutants: readonly Mutant[] = [
   ...steps,
   ...workflows,
   ...families,
+  ...defaults,
   ...adoption,
   ...backups,
   ...bodies,

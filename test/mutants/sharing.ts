@@ -52,8 +52,8 @@ export const limiting: readonly Mutant[] = [
   }),
   mutant("H17e", "an execution's end doesn't wake runs that wait for its key", sharing, {
     file: "src/jobs/tables/concurrency-keys.ts",
-    find: "if (by < 0) this.freed",
-    put: "if (by < -9) this.freed",
+    find: "if (by < 0) this.noteFreed",
+    put: "if (by < -9) this.noteFreed",
   }),
   mutant("H17e", "a blocked priority saves up its turns", sharing, {
     file: "src/planner/shares.ts",

@@ -116,7 +116,7 @@ export const steps: readonly Mutant[] = [
     file: "src/jobs/apply/outcomes.ts", find: "before?.steps !== undefined", put: "false",
   }),
   mutant("H30f", "a deleted dead letter leaves its steps behind", state, {
-    file: "src/jobs/tables/deadletters.ts", find: "letter.steps !== undefined", put: "false",
+    file: "src/jobs/tables/deadletters.ts", find: "if (letter.steps !== undefined)", put: "if (false)",
   }),
   mutant("H30f", "pages of steps are never deleted", state, {
     file: logs, find: "page < log.pages", put: "page < 0",

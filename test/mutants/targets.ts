@@ -39,7 +39,7 @@ export const targets: readonly Mutant[] = [
     file: planner, find: "Math.max(1, 2 * (before.get(target) ?? 0))", put: "sequences.length",
   }),
   mutant("H59b", "a job that waits for its target starts in its own entry", waitTests, {
-    file: "src/jobs/apply/startnew.ts", find: "if (spec.targetWaitMs !== undefined) return false;", put: "",
+    file: "src/jobs/apply/startnew.ts", find: "spec.targetWaitMs !== undefined || ", put: "",
   }),
   mutant("H59b", "a due job blocks its line until it is queued", waitTests, {
     file: "src/planner/planner.ts", find: " && !this.targets.isHeldBack;", put: ";",

@@ -96,6 +96,9 @@ export class Actions {
     for (const reply of replies) {
       if (reply?.kind === "done" && reply.status === "woken") this.counts.woken++;
       if (reply?.kind === "done" && reply.status === "summarizing") this.asked(reply.jobId as string);
+      // A dead letter has left the table, so no event names it.
+      const cancelled = reply?.kind === "done" && reply.status === "cancelled" && this.accounts.get(reply.jobId as string);
+      if (cancelled) cancelled.isDeleted = true;
     }
     const { jobs, departed } = this.state;
     for (const event of events) {
