@@ -23,7 +23,7 @@ export class CallPromise extends Promise<unknown> {
   }
 
   static override get [Symbol.species](): PromiseConstructor {
-    return isDeriving ? (CallPromise as unknown as PromiseConstructor) : Promise;
+    return isDeriving ? (CallPromise as PromiseConstructor) : Promise;
   }
 
   /** Whether anything waits for it, as opposed to only having attached a callback. */

@@ -1,6 +1,6 @@
-// Stands in for a cluster that can't make a job's run a workflow, because its state version is below 8. It stores the steps with the protocol
-// of plain steps (H30), and answers as a workflow's cluster would. That protocol has no open waits. So each try of a step takes an attempt,
-// a sleep begins when its attempt ends, and the job's timeout applies to the attempt.
+// Stands in for a cluster that can't make a job's run a workflow, because its state version is below 8. It stores the steps with the
+// protocol of plain steps (H30), and answers as a workflow's cluster would. That protocol has no open waits. So each try of a step takes an
+// attempt, a sleep begins when its attempt ends, and the job's timeout applies to the attempt.
 
 import type { Snooze, StepRecord } from "../definition/steps.ts";
 import type { WorkflowAtStart, WorkflowNews, WorkflowSync } from "../definition/workflows.ts";

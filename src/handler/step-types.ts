@@ -31,8 +31,8 @@ export type WorkflowStepOptions = {
 export type StepFunctions = {
   /**
    * Calls `run` until it succeeds or has used its retries, and stores the outcome: JSON, or a `StepError`. Later attempts get the same
-   * outcome without calling `run`. The value is converted to JSON and back even on the first attempt, so a Date becomes a string. Steps need
-   * unique names. They can run in parallel, but can't be nested.
+   * outcome without calling `run`. The value is converted to JSON and back even on the first attempt, so a Date becomes a string. Steps
+   * need unique names. They can run in parallel, but can't be nested.
    */
   step<Value>(name: string, run: (step: StepContext) => Value, options?: WorkflowStepOptions): Promise<AfterJson<Awaited<Value>>>;
   /**

@@ -4,36 +4,23 @@
 // - A cancellation or a broken rule throws nothing. The handler's calls just never return, so no `catch` can swallow it.
 // - The attempt ends once no step is in flight, and the handler has ended or awaits an open wait.
 
-import { stepLabel, type FinishedStep, type LastAttempt, type StoredStep } from "../definition/steps.ts";
-import {
-  PROMOTION,
-  waitLabel,
-  type CallOutcome,
-  type SignalOutcome,
-  type StoppedCall,
-  type WaitAtStart,
-  type WaitRequest,
-  type WorkflowAtStart,
-  type WorkflowNews,
-} from "../definition/workflows.ts";
+import { stepLabel, type StoredStep } from "../definition/steps.ts";
+import { waitLabel, type CallOutcome, type SignalOutcome, type StoppedCall, type WaitRequest } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
 import { CallPromise } from "./call-promise.ts";
-import type { StepHost } from "./host.ts";
 import { errorJson } from "./step-errors.ts";
 import { afterFailure, knownOptions, policyOf, type StepPolicy } from "./step-policy.ts";
-import { StepRuntime, ignore, wakeOf, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
+import { ignore, wakeOf, type HandlerEnd, type NumberedStep } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
-import { CallHistory, isWorkLabel, listed } from "./call-history.ts";
-import { HeldCalls } from "./held-calls.ts";
+import { listed } from "./call-history.ts";
 import { PlainLog } from "./plain-log.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 import { lostValue } from "../base/lost-values.ts";
 import { lostKindIn } from "./values.ts";
+import { NEVER, WorkflowLink, type OpenWait } from "./workflow-link.ts";
 
-/** `dueAtMs` is on the worker's monotonic clock. */
-type OpenWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
 type Opening = Omit<WaitRequest, "value" | "durationMs">;
 /** `describe` returns the child as JSON, with the API's fields. It is called only if the run has no such child yet. */
 export type ChildRequest = {
@@ -44,103 +31,22 @@ export type ChildRequest = {
 };
 type StepFunction = (step: WorkflowStepContext) => unknown;
 
-const NEVER = Number.POSITIVE_INFINITY;
-
-export class WorkflowSteps extends StepRuntime {
+export class WorkflowSteps extends WorkflowLink {
   /** The handler of a declared workflow has thrown, and the cluster can't make its retry safe. */
   isErrorFinal = false;
-  private readonly host: StepHost;
-  private job = PlainLog.workflow;
-  private hasAskedToPromote = false;
-  private plain: PlainLog | undefined;
-  private lastAttempt: LastAttempt | undefined;
-  private readonly held = new HeldCalls();
-  /** What the cluster has said about the descendants since the handler's last call or outcome. */
-  private family: "asked" | "at_work" | "at_rest" | undefined;
-  /** All keyed by label: the open waits, the calls that have no outcome yet, and the values that this attempt has sent. */
-  private readonly waits = new Map<string, OpenWait>();
-  private readonly pending = new Map<string, (outcome: NumberedStep) => void>();
-  private readonly sent = new Map<string, string>();
-  private readonly tries = new Map<string, StepTry>();
-  private readonly calls: CallHistory;
-  private stopsOnFailure = false;
   /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
   private stopping: string | undefined;
   private readonly backoffs = new Set<Timer>();
   /** The position after the newest outcome that the handler got before it ended. */
   private given = 0;
-  private room: Promise<void> | undefined;
-  /** Steps that end by this time are within the deadline that the cluster has for the attempt. */
-  private coveredUntilMs = 0;
-  private pollMs: number = limits.workflowPollFirstMs;
-  private polling: Timer | undefined;
-  private pollAtMs = NEVER;
-  private idling: Timer | undefined;
-  private hasIdled = false;
   /** The handler has made no call since its last outcome, or since an earlier one. So it may be busy outside a step. */
   private isQuiet = false;
   private wasQuiet = false;
-  private isCancelled = false;
   /** The handler has made a call that a stop keeps from ever returning. */
   private isBlocked = false;
   private isHandedBack = false;
-  private isOver = false;
   /** Set once the run is suspended on its waits. It lets this attempt fail the run afterward. */
   private ticket: string | undefined;
-
-  constructor(options: StepOptions, settle: (ending: HandlerEnd) => void, hasEnded: boolean) {
-    super(options, settle, hasEnded);
-    this.host = options.host;
-    this.lastAttempt = options.lastAttempt;
-    const workflow = this.host.atStart?.workflow;
-    const waits = workflow?.waits ?? [];
-    for (const { inMs = NEVER, ...wait } of waits) this.waits.set(waitLabel(wait), { ...wait, dueAtMs: this.nowMs + inMs });
-    this.count += waits.length;
-    this.calls = new CallHistory(this.stored, this.waits);
-    if (workflow !== undefined) this.adopt(workflow);
-    options.signal.addEventListener("abort", () => {
-      for (const each of this.tries.values()) each.abort(options.signal.reason);
-      this.checkSoon();
-    });
-  }
-
-  /** Whether an error would be final: in a step, its own. Elsewhere, a step's failure that the handler has got counts too. */
-  get isLastAttempt(): boolean {
-    const own = this.enclosingStep === undefined ? undefined : this.tries.get(stepLabel("step", this.enclosingStep));
-    return own?.isLast ?? (this.lastAttempt !== undefined || this.faults.size > 0);
-  }
-
-  private adopt(workflow: WorkflowAtStart): void {
-    const { retry, timeoutMs, failures, mustReplay } = workflow;
-    this.job = workflow;
-    this.coveredUntilMs = this.nowMs + timeoutMs;
-    if (failures !== undefined && retry.maxAttempts > 1 && !this.options.deliverOnce) {
-      this.lastAttempt = failures + 1 >= retry.maxAttempts ? "unless_step" : undefined;
-    }
-    this.held.unasked = new Set(mustReplay === true ? this.calls.unaskedWork() : []);
-  }
-
-  private promote(): void {
-    if (this.held.unasked !== undefined || this.hasAskedToPromote) return;
-    this.hasAskedToPromote = true;
-    this.background(async () => {
-      const verdict = await this.host.store(PROMOTION, { seen: this.stored.size });
-      if (verdict !== undefined && "code" in verdict) this.refused(verdict);
-      if (verdict === undefined) this.plain = new PlainLog(this.host);
-      this.adopt(verdict?.workflow ?? PlainLog.workflow);
-      if (verdict !== undefined) this.hear(verdict);
-      this.renewDeadline();
-      this.held.release(false);
-    });
-  }
-
-  private get nowMs(): number {
-    return this.host.system.monotonicMs();
-  }
-
-  private get isStopped(): boolean {
-    return this.isOver || this.isCancelled || this.halted !== undefined || this.options.signal.aborted;
-  }
 
   /** Calls the function of a declared workflow. */
   async run(handler: () => unknown, stopsOnFailure = false): Promise<unknown> {
@@ -292,13 +198,7 @@ export class WorkflowSteps extends StepRuntime {
     this.checkSoon();
   }
 
-  private background(work: () => Promise<void>, isPoll = false): void {
-    if (!isPoll) this.stopIdling();
-    const flight = this.host.simulation?.supervise(work) ?? work();
-    void this.track(flight.catch((error: unknown) => void (this.halted ??= { error })));
-  }
-
-  private deliver(label: string, outcome: NumberedStep): void {
+  protected deliver(label: string, outcome: NumberedStep): void {
     const resolve = this.pending.get(label);
     if (resolve === undefined || label === this.stopping) return;
     this.background(async () => {
@@ -324,11 +224,6 @@ export class WorkflowSteps extends StepRuntime {
       const [value = ""] = await Promise.all([describe?.(), this.hasRoom()]);
       if (!this.isStopped && !this.calls.stopped.has(label)) await this.sync({ ...request, value, durationMs: 0 });
     });
-  }
-
-  /** A run's first write may have to ask whether its namespace has room for steps. */
-  private hasRoom(): Promise<void> | undefined {
-    return this.host.atStart?.mustAsk === true ? (this.room ??= this.sync(undefined, "room")) : undefined;
   }
 
   private nextTry(name: string, run: StepFunction, policy: StepPolicy): void {
@@ -388,101 +283,6 @@ export class WorkflowSteps extends StepRuntime {
     this.nextTry(name, run, policy);
   }
 
-  /** How long the steps in flight may still take before they time out. */
-  private get longestMs(): number {
-    let untilMs = 0;
-    for (const { timeoutAtMs } of this.tries.values()) untilMs = Math.max(untilMs, timeoutAtMs);
-    return Math.max(0, Math.ceil(untilMs - this.nowMs));
-  }
-
-  private renewDeadline(): void {
-    const stepsMs = this.longestMs + limits.overrunMaxMs + limits.workflowDeadlineSlackMs / 2;
-    this.renew(this.tries.size === 0 ? this.job.timeoutMs : stepsMs);
-  }
-
-  private renew(timeoutMs: number): void {
-    if (this.job !== PlainLog.workflow) this.host.renew(timeoutMs);
-  }
-
-  /** Sends a write, and takes in the outcomes that come back. */
-  private async sync(record: FinishedStep | WaitRequest | undefined, purpose?: "room" | "family"): Promise<void> {
-    const timeoutMs = Math.max(this.longestMs, this.job.timeoutMs);
-    this.coveredUntilMs = Math.max(this.coveredUntilMs, this.nowMs + timeoutMs);
-    if (record?.kind === "step" || record?.kind === "failure") this.sent.set(stepLabel("step", record.name), record.value);
-    const write = record && {
-      ...record,
-      after: this.calls.made.get(stepLabel(record.kind === "retry" ? "step" : record.kind, record.name))?.after,
-    };
-    const sync = { seen: this.stored.size, timeoutMs, ...(this.stopsOnFailure && { stopsOnFailure: true }) };
-    const verdict = await (this.plain ?? this.host).store(write, purpose === "room" ? undefined : sync);
-    if (verdict !== undefined && "code" in verdict) this.refused(verdict);
-    if (verdict !== undefined) this.hear(verdict);
-    const isStored = record?.kind === "step" || (record?.kind === "failure" && this.plain === undefined);
-    if (isStored) this.regainRetries();
-    if (purpose === "family" && this.family === "asked") this.family = verdict && (verdict.isFamilyAtWork === true ? "at_work" : "at_rest");
-    this.schedulePoll();
-  }
-
-  private regainRetries(): void {
-    if (this.lastAttempt === "unless_step") this.lastAttempt = undefined;
-  }
-
-  /** Returns whether there were any. */
-  private storePlainFailures(): boolean {
-    const failures = this.plain?.failures.splice(0) ?? [];
-    for (const failure of failures) {
-      this.background(async () => {
-        const verdict = await this.host.store(failure);
-        if (verdict !== undefined && "code" in verdict) this.refused(verdict);
-        this.regainRetries();
-      });
-    }
-    return failures.length > 0;
-  }
-
-  private hear({ from, count, outcomes, isCancelled = false }: WorkflowNews): void {
-    this.isCancelled ||= isCancelled;
-    for (const { name, kind, value } of outcomes.slice(this.stored.size - from)) {
-      const label = stepLabel(kind, name);
-      const outcome = { name, kind, value: value ?? this.sent.get(label) ?? "", position: this.stored.size };
-      this.stored.set(label, outcome);
-      this.waits.delete(label);
-      this.sent.delete(label);
-      this.deliver(label, outcome);
-    }
-    if (this.stored.size < count) this.poll();
-  }
-
-  private poll(): void {
-    if (!this.isStopped) this.background(() => this.sync(undefined), true);
-  }
-
-  private *awaitedWaits(): Generator<OpenWait, void> {
-    for (const [label, wait] of this.waits) {
-      // A held call waits for all other work, whether or not the handler does.
-      if (this.pending.has(label) && (this.awaited.has(label) || (this.held.size > 0 && isWorkLabel(label)))) yield wait;
-    }
-  }
-
-  /** Only the cluster can end a wait, so an attempt that is busy with other things asks it now and then. */
-  private schedulePoll(): void {
-    if (this.isStopped || (this.tries.size === 0 && this.idling === undefined)) return;
-    let inMs = NEVER;
-    for (const { kind, dueAtMs } of this.awaitedWaits()) {
-      if (kind !== "retry") inMs = Math.min(inMs, kind === "sleep" && dueAtMs > this.nowMs ? dueAtMs - this.nowMs : this.pollMs);
-    }
-    if (this.polling !== undefined && this.pollAtMs <= this.nowMs + inMs) return;
-    this.polling?.cancel();
-    this.polling = undefined;
-    if (inMs === NEVER) return;
-    this.pollAtMs = this.nowMs + inMs;
-    this.polling = this.host.system.after(inMs, () => {
-      this.polling = undefined;
-      this.pollMs = Math.min(2 * this.pollMs, limits.workflowPollMaxMs);
-      this.poll();
-    });
-  }
-
   private noteAwaited(label: string): void {
     this.awaited.add(label);
     // The handler may get to a failure long after it came.
@@ -497,12 +297,6 @@ export class WorkflowSteps extends StepRuntime {
     this.isQuiet = false;
     this.family = undefined;
     this.stopIdling();
-  }
-
-  private stopIdling(): void {
-    this.idling?.cancel();
-    this.idling = undefined;
-    this.hasIdled = false;
   }
 
   protected whenIdle(): void {

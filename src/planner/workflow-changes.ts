@@ -55,7 +55,7 @@ export function withOldestSignalsFirst(state: State, writes: readonly StepWrite[
     if (key === undefined) continue;
     const { unread } = state.mailboxes.find(key);
     const rankOf = (at: number): number => {
-      const { name, topics = [name] } = writes[at]?.step as WaitRequest;
+      const { name, topics = [name] } = (writes[at] as StepWrite).step as WaitRequest;
       const rank = unread.findIndex(({ topic }) => topics.includes(topic));
       return rank === -1 ? unread.length : rank;
     };

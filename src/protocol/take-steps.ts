@@ -33,7 +33,12 @@ type SentStart = {
 };
 
 type SentNews = { from: number; count: number; outcomes: Outcome[]; cancelled?: boolean; family_at_work?: boolean };
-type SentVerdict = { stored: boolean; code?: string; error?: string; news?: SentNews & { promoted?: SentWorkflow & { timeout_ms: number } } };
+type SentVerdict = {
+  stored: boolean;
+  code?: string;
+  error?: string;
+  news?: SentNews & { promoted?: SentWorkflow & { timeout_ms: number } };
+};
 
 /** A promoted run keeps its `steps`, so that a worker that knows only those can continue it. */
 export function sentStart({ key, stored, mustAsk, workflow }: StepsAtStart): SentStart {

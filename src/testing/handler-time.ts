@@ -7,10 +7,10 @@ import { realSystem, type System } from "../system.ts";
 import type { RunContext } from "../worker/executor.ts";
 import { onSimulatedClock, type ClockWait } from "./workflow-time.ts";
 
-export type Work = (context: RunContext) => Promise<RunOutcome> | RunOutcome;
+export type AttemptWork = (context: RunContext) => Promise<RunOutcome> | RunOutcome;
 
 /** Wraps each call of a handler. `wait` is that of `UserCodeRunner.run`. */
-export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Promise<void>, run: Work) => Promise<RunOutcome>;
+export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Promise<void>, run: AttemptWork) => Promise<RunOutcome>;
 
 /** Tells the clock that the current handler waits for it. */
 export const currentWait = new AsyncLocalStorage<(time: Promise<void>) => Promise<void>>();

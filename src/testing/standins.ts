@@ -14,7 +14,7 @@ import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { invalidOption, type Script } from "./script.ts";
 import type { UserCodeRunner } from "./usercode.ts";
-import { currentWait, handlerSupervisor, type Supervisor, type Work } from "./handler-time.ts";
+import { currentWait, handlerSupervisor, type Supervisor, type AttemptWork } from "./handler-time.ts";
 
 /** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
@@ -34,7 +34,7 @@ export type StandInParts = {
   readonly userCode: UserCodeRunner;
   readonly handlers: Readonly<Record<string, SimulatedHandler>>;
   /** Handlers that run in another process, by job type. */
-  readonly remote: ReadonlyMap<string, Work>;
+  readonly remote: ReadonlyMap<string, AttemptWork>;
   readonly supervisor: Supervisor | undefined;
   /** Called when an attempt starts. The simulation fails if there are too many attempts. */
   begun(context: RunContext): void;
@@ -44,7 +44,7 @@ const done = (): RunOutcome => succeeded;
 
 export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
   const noop = noopExecutor(parts.system);
-  const builtIn: Readonly<Record<string, readonly [Executor["validate"], Work]>> = {
+  const builtIn: Readonly<Record<string, readonly [Executor["validate"], AttemptWork]>> = {
     noop: [(payload) => noop.validate(payload), (context) => noop.run(context)],
     http: [(payload) => void parseRequest(payload), done],
     shell: [checkCommand, done],
@@ -60,7 +60,7 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
         throw invalidOption(`handlers.${type}`, "expected a function");
       }
       const remote = parts.remote.get(type);
-      const other: Work =
+      const other: AttemptWork =
         remote === undefined ? work : (context) => parts.userCode.run(`the handler of ${context.jobId}`, () => remote(context));
       const own = handler === undefined ? other : (context: RunContext) => callHandler(parts, type, handler, context);
       return [type, { type, validate, isHandler: handler !== undefined, run: (context) => attempt(parts, own, context) }];
@@ -73,7 +73,7 @@ function checkCommand(payload: unknown, isAlert?: boolean): void {
   if (isAlert === true) refusePlaces(payload);
 }
 
-async function attempt({ system, script, begun }: StandInParts, work: Work, context: RunContext): Promise<RunOutcome> {
+async function attempt({ system, script, begun }: StandInParts, work: AttemptWork, context: RunContext): Promise<RunOutcome> {
   const { jobId, signal } = context;
   begun(context);
   const untilMs = system.wallMs() + script.lastsMs(jobId);
@@ -100,7 +100,7 @@ function callHandler(
         args.length === 1 ? pass(args[0], given.signal) : given.sleep(...args);
       return handler({ ...given, sleep });
     };
-    const work: Work = (own) => pluginExecutor({ type, run }).run(own);
+    const work: AttemptWork = (own) => pluginExecutor({ type, run }).run(own);
     return supervisor(context, wait, work);
   });
 }

@@ -34,7 +34,9 @@ async function notesOf(program: (ctx: WorkflowContext) => unknown): Promise<stri
 test("a refund waits for the steps that other branches go on to, and for their backoffs", async () => {
   const notes = await notesOf(async (ctx) => {
     const pack = ctx.step("pack", slowly("pack"));
-    const shipping = pack.then(() => ctx.step("ship", () => (ctx.attempt === 1 ? down() : current.note("ship")), { retry: { delay: "1m" } }));
+    const shipping = pack.then(() =>
+      ctx.step("ship", () => (ctx.attempt === 1 ? down() : current.note("ship")), { retry: { delay: "1m" } }),
+    );
     await Promise.all([shipping, invoice(ctx)]).catch(() => refund(ctx));
   });
   assert.equal(notes, "10 pack, 70 ship, 70 refund");

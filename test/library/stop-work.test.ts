@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { defineJob, defineWorkflow, stopWork, type WorkflowContext } from "../../src/library/index.ts";
 import { WorkflowPlay, down, type Program } from "./workflow-play.ts";
 
-const { enqueue, finish, start } = WorkflowPlay;
+const { finish, start } = WorkflowPlay;
 const once = { retry: { attempts: 1 } };
 const day = { timeout: "1d" };
 let current: WorkflowPlay;

@@ -11,6 +11,7 @@ const stops = "test/library/stop-work.test.ts";
 const reactions = "test/library/reactions.test.ts";
 const stopping = "src/jobs/families/stops.ts";
 const runtime = "src/handler/workflow-steps.ts";
+const link = "src/handler/workflow-link.ts";
 const storing = "src/jobs/apply/workflows.ts";
 const sending = "src/jobs/apply/signals.ts";
 const mail = "src/jobs/apply/mail.ts";
@@ -29,12 +30,13 @@ export const workflows: readonly Mutant[] = [
   mutant("H39c", "a step's first failure reaches the catch", steps, {
     file: runtime, find: "forMs === undefined || deliverOnce", put: "true",
   }),
-  mutant("H39d", "a step begins after the cancellation", steps, { file: runtime, find: "this.isCancelled ||= isCancelled;", put: "" }),
+  mutant("H39d", "a step begins after the cancellation", steps, { file: link, find: "this.isCancelled ||= isCancelled;", put: "" }),
   mutant("H39e", "the leader ends an attempt within its step's timeout", steps, {
     file: storing, find: "if (deadlineMs <= (live.timerAtMs[slot] as number)) return;", put: "if (deadlineMs > 0) return;",
   }),
   mutant("H39f", "a set starts a workflow over that has begun", steps, {
-    file: "src/jobs/apply/restarts.ts", find: "!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))", put: "!isDead",
+    file: "src/jobs/apply/restarts.ts", find: "!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))",
+    put: "!isDead",
   }),
   mutant("H39f", "a resume retries the loser of a race after its refund", steps, {
     file: "src/jobs/families/resumes.ts", find: "(step.after ?? at) > setback", put: "at > setback",
@@ -45,7 +47,7 @@ export const workflows: readonly Mutant[] = [
   mutant("H39g", "a refund waits for a family that has gone to sleep", reactions, {
     file: "src/jobs/families/activity.ts", find: "log?.extras?.awaitsRest === true", put: "log === undefined",
   }),
-  mutant("H39h", "a retry ships after a refund", reactions, { file: runtime, find: "mustReplay === true ?", put: "false ?" }),
+  mutant("H39h", "a retry ships after a refund", reactions, { file: link, find: "mustReplay === true ?", put: "false ?" }),
   mutant("H40b", "a newer early signal wins a race", signals, {
     file: "src/planner/workflow-changes.ts", find: "one.rank - other.rank", put: "one.at - other.at",
   }),

@@ -75,7 +75,9 @@ async function handOver(t: TestContext, language: Language, before: Side, after:
     return execution?.status === "failed" || execution?.status === "completed" ? execution.status : execution?.detail;
   };
   const reach = (wanted: (id: string) => string | undefined): Promise<unknown> =>
-    until("the runs have got there", WAIT_MS, async () => (await Promise.all(ids.map(async (id) => (await stateOf(id)) === wanted(id)))).every(Boolean));
+    until("the runs have got there", WAIT_MS, async () =>
+      (await Promise.all(ids.map(async (id) => (await stateOf(id)) === wanted(id)))).every(Boolean),
+    );
 
   await startAll(nodes, before.node, before.env);
   {
@@ -107,7 +109,9 @@ for (const language of ["JavaScript", "Python"] as const) {
   test(`${language}: what the release left sleeping, retrying or failed goes on`, options, (t) => handOver(t, language, old, today));
   test(`${language}: a job's steps work under a hold, and the release goes on with them`, options, (t) => handOver(t, language, held, old));
   test(`${language}: today's library goes on with them at the release's members`, options, (t) =>
-    handOver(t, language, old, { node: released, library: root }));
+    handOver(t, language, old, { node: released, library: root }),
+  );
   test(`${language}: the release's library goes on with a job that has become a workflow`, options, (t) =>
-    handOver(t, language, today, { node: root, library: released }));
+    handOver(t, language, today, { node: root, library: released }),
+  );
 }

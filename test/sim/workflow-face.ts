@@ -122,9 +122,7 @@ export class WorkflowFace {
       isLeaving: () => worker.isLeaving(),
       async store(step, sync) {
         const wasCancelled = sync !== undefined && attempt !== undefined && flows.ledger.isDeleted(jobId, attempt);
-        const verdict = await new Promise<StepVerdict>((resolve) =>
-          worker.store(withChild({ token, step, ...sync }), resolve),
-        );
+        const verdict = await new Promise<StepVerdict>((resolve) => worker.store(withChild({ token, step, ...sync }), resolve));
         if (attempt !== undefined) attempt.hasHeard ||= wasCancelled;
         return verdict === "stored" ? undefined : verdict;
       },

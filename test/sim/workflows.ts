@@ -186,6 +186,6 @@ export class Workflows {
     this.ledger.finished();
     this.checkRows();
     const left = ["steps/", "mail/", "family/", "tie/", "tend/"].flatMap((prefix) => this.reference.rows.under(prefix));
-    demand(left.length === 0, "I56", `${left.length} rows are left behind`);
+    demand(left.length === 0, "I56", `${left.length} rows are left behind, such as ${left[0]}`);
   }
 }

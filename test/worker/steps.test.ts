@@ -69,7 +69,10 @@ test("a stored failure has its secrets masked", async () => {
   const secrets = { stripe: vault.encrypt("default", "stripe", secret, new Uint8Array(12)) };
   const handler: Handler = ({ step, sleep }) => step("a", () => Promise.reject(new GiveUp(`bad ${secret}`))).catch(() => sleep("b", 1));
   const { sent, outcomes } = running(handler, { secrets });
-  assert.deepEqual([await outcomes(), sent[0]?.writes[0]?.step?.value], [[], '{"tries":1,"name":"GiveUp","message":"bad [secret stripe]","final":true}']);
+  assert.deepEqual(
+    [await outcomes(), sent[0]?.writes[0]?.step?.value],
+    [[], '{"tries":1,"name":"GiveUp","message":"bad [secret stripe]","final":true}'],
+  );
 });
 
 test("a step that a shutdown cuts off isn't stored, and a handler that swallows its error hasn't completed", async () => {

@@ -86,9 +86,7 @@ export const takeRequest = input({
   newest: optional(token),
   results: optional(Type.Array(result, { maxItems: limits.takeBatchMax })),
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
-  features: optional(
-    Type.Array(name, { maxItems: 16, description: "With `steps`, the worker gets runs that need them" }),
-  ),
+  features: optional(Type.Array(name, { maxItems: 16, description: "With `steps`, the worker gets runs that need them" })),
   steps: optional(Type.Array(step, { maxItems: limits.takeBatchMax, description: "Finished steps to store, in order" })),
   overrun_types: optional(Type.Array(jobType, { maxItems: limits.offeredTypesMax, description: "Does nothing" })),
   light_types: optional(

@@ -14,8 +14,8 @@ import { salvageMailbox } from "./mail.ts";
 import { attachMailbox } from "./steplife.ts";
 
 /**
- * Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. A set may replace
- * the run of a job that merely uses steps, because debouncing needs that.
+ * Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. A set may
+ * replace the run of a job that merely uses steps, because debouncing needs that.
  */
 export function restartProblem(state: State, job: number, jobId: string, isSet = false): Reply | undefined {
   const { jobs, live, steps } = state;

@@ -230,7 +230,13 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   else if (live.attempt[slot] !== 1) cold.del(coldKeys.note(sequence));
   if (error !== undefined) state.events.attemptErrors.add(live.token[slot] as number, error);
   else if (!isDue) uncacheDefinition(state, live.job[slot] as number);
-  suspendExecution(state, slot, wakeAtMs, backoff === undefined, timed.some(({ isCounted }) => isCounted));
+  suspendExecution(
+    state,
+    slot,
+    wakeAtMs,
+    backoff === undefined,
+    timed.some(({ isCounted }) => isCounted),
+  );
   wakeRested(state, state.ties.of(live.job[slot] as number).parent?.root);
 }
 

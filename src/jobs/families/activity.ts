@@ -1,5 +1,5 @@
-// Tells whether a workflow's descendants are at work, and wakes a run or hook that waits until none is (H39g). One that sleeps or waits for a signal
-// may do so for a year, so it holds nothing back.
+// Tells whether a workflow's descendants are at work, and wakes a run or hook that waits until none is (H39g). One that sleeps or waits for
+// a signal may do so for a year, so it holds nothing back.
 
 import { supports } from "../../base/state-versions.ts";
 import { makeDue } from "../apply/waits.ts";
@@ -13,7 +13,9 @@ import { ancestorsFrom } from "./relatives.ts";
 /** Whether a descendant is running, due or in a backoff. */
 export function isAtWork(state: State, family: Family | undefined): boolean {
   if (family === undefined) return false;
-  return family.children.some((job) => hasActiveRun(state, job)) || family.branches.some((root) => isAtWork(state, state.families.find(root)));
+  return (
+    family.children.some((job) => hasActiveRun(state, job)) || family.branches.some((root) => isAtWork(state, state.families.find(root)))
+  );
 }
 
 function hasActiveRun({ jobs, live, ties, clockMs }: State, job: number): boolean {
