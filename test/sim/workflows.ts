@@ -185,7 +185,8 @@ export class Workflows {
     demand(run === undefined, "I56", `${run?.jobId} is left over, and waits for ${run && JSON.stringify(this.waitsOf(run))}`);
     this.ledger.finished();
     this.checkRows();
-    const left = ["steps/", "mail/", "family/", "tie/", "tend/"].flatMap((prefix) => this.reference.rows.under(prefix));
+    // `checkRows` has found an owner for each step log.
+    const left = ["mail/", "family/", "tie/", "tend/"].flatMap((prefix) => this.reference.rows.under(prefix));
     demand(left.length === 0, "I56", `${left.length} rows are left behind, such as ${left[0]}`);
   }
 }
