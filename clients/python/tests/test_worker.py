@@ -153,6 +153,22 @@ class WorkerTest(unittest.TestCase):
             self.worker.stop()
             self.thread.join(60)
 
+    def test_a_stopped_async_handler_keeps_its_slot_until_its_thread_has_ended(self):
+        started, release, events = threading.Event(), threading.Event(), []
+        self.addCleanup(release.set)
+
+        async def handler(_):
+            try:
+                await asyncio.to_thread(lambda: (started.set(), release.wait(), events.append("written")))
+            finally:
+                # By then, an attempt that didn't wait for its thread has been reported.
+                asyncio.get_running_loop().call_later(0.3, release.set)
+
+        self.start(handler, {"attempts": [attempt(1)]})
+        until(started.is_set)
+        self.answers.put({"cancel": ["1"]})
+        self.assertEqual((self.outcomes(1), events), ({"1": "interrupted"}, ["written"]))
+
     def test_light_types_are_named(self):
         with mock.patch("pawl._ledger.LightTypes", return_value=mock.Mock(types=["t"])):
             self.start(lambda _: None)

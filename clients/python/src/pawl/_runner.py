@@ -11,7 +11,9 @@ import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from typing import Any
 
 from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
@@ -27,6 +29,20 @@ RETRY_WAIT_MAX_MS = 3_600_000
 
 log = logging.getLogger("pawl")
 
+# The calls that the current async handler has running in threads.
+_thread_calls: ContextVar[set[Future[Any]]] = ContextVar("pawl_thread_calls")
+
+
+class _HandlerThreads(ThreadPoolExecutor):
+    """Notes each handler's calls of asyncio.to_thread(), because cancelling the handler doesn't stop them."""
+
+    def submit(self, *args: Any, **kwargs: Any) -> Future[Any]:
+        future = super().submit(*args, **kwargs)
+        if (calls := _thread_calls.get(None)) is not None:
+            calls.add(future)
+            future.add_done_callback(calls.discard)
+        return future
+
 
 def is_inside_handler() -> bool:
     return any(frame.f_code in (call_handler.__code__, await_handler.__code__) for frame, _ in traceback.walk_stack(sys._getframe(1)))
@@ -40,6 +56,7 @@ def is_async(handler: Handler) -> bool:
 def own_loop() -> Iterator[asyncio.AbstractEventLoop]:
     """An event loop in a daemon thread, so that a handler that blocks it or ignores its cancellation can't keep the worker running."""
     loop = asyncio.new_event_loop()
+    loop.set_default_executor(_HandlerThreads(thread_name_prefix="asyncio"))
     over = loop.create_future()
 
     def work() -> None:
@@ -124,7 +141,13 @@ class Runner:
             attempt._has_heard_stop = True
 
     async def _await(self, attempt: Attempt) -> Report:
-        return await await_handler(self._handlers[attempt.job_type], attempt) if attempt._begin() else attempt._declined()
+        calls: set[Future[Any]] = set()
+        _thread_calls.set(calls)
+        report = await await_handler(self._handlers[attempt.job_type], attempt) if attempt._begin() else attempt._declined()
+        if attempt._reason is not None:
+            with suppress(asyncio.CancelledError):
+                await asyncio.gather(*map(asyncio.wrap_future, calls.copy()), return_exceptions=True)
+        return report
 
 
 def call_handler(handler: Handler, attempt: Attempt, branch: object, caught: Caught = (BaseException,)) -> Report:
