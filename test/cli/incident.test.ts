@@ -76,7 +76,6 @@ test("the manual's commands recover from an outage and a bad deployment, and rep
   assert.match((await pawl("job trigger default:order:1001")).stderr, /redrive it/);
   assert.match((await pawl("job why default:order:1001")).stdout, /pawl dead-letter show/);
   assert.equal((await pawl("job trigger --prefix default:order --dry-run")).stdout, "0 jobs would be triggered\n");
-  await refuses("job redrive default:order:1001", "needs_steps", /--resume/);
   await refuses("job trigger default:order:1002", "needs_restart", /use --restart/);
   await refuses("job redrive default:order:1002", "nothing_to_redrive", /has nothing to redrive/);
   await refuses("job add --id default:order:1002 --type noop", "job_exists", /pawl job update/);
@@ -84,7 +83,7 @@ test("the manual's commands recover from an outage and a bad deployment, and rep
   trouble = "address";
   await follow("A partner");
   await app.pawl.advance("2m");
-  await refuses("job redrive default:order:1002 --resume", "needs_force", /redrive it with --force$/);
+  await refuses("job redrive default:order:1002", "needs_force", /redrive it with --force$/);
   assert.equal(JSON.parse((await pawl("dead-letter redrive --type order --resume --json")).stdout).refused[1].reason, "needs_force");
   assert.equal((await pawl("dead-letter ls --count")).stdout, "2\n");
   trouble = "";

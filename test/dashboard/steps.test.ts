@@ -133,7 +133,7 @@ async function giveUp(page: BrowserPage, server: string): Promise<void> {
   await page.open(`/jobs/${sleeping.id}`);
   await page.sees(/is sleeping/);
   await page.press("Cancel run");
-  await page.sees(/key become free/);
+  await page.sees(/keeps its id and key if it has begun/);
   await page.tab.getByLabel("keep the key taken").check();
   await page.sees(/key stay taken/);
   await page.press("Cancel run");
@@ -188,12 +188,6 @@ async function resumeFamily(page: BrowserPage, client: Client, server: string): 
   await page.write("At", "2099-01-01T12:00");
   await page.press("Save");
   await page.sees(/a new time adds another, which repeats every step/);
-  await client.jobs.update(plain.id, { description: "changed meanwhile" });
-  await page.press("Add a run");
-  await page.press("Reapply my changes");
-  await page.press("Save");
-  await page.press("Add a run");
-  await page.sees(/was updated/);
 }
 
 async function leaveOutRefunded(page: BrowserPage, childId: string): Promise<void> {

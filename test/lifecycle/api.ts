@@ -119,8 +119,9 @@ export class JobApi {
     return runs.filter(({ status }) => status === "queued" || status === "running").sort((a, b) => sequenceOf(a) - sequenceOf(b));
   }
 
-  async executingRun(field = "execution_id"): Promise<string | undefined> {
-    return (await this.unfinishedRuns()).find(({ status }) => status === "running")?.[field];
+  /** Its fencing token, since a redrive's handler sees the id of the first run. */
+  async executingRun(): Promise<string | undefined> {
+    return (await this.unfinishedRuns()).find(({ status }) => status === "running")?.["fencing_token"];
   }
 
   async views(): Promise<Views> {

@@ -95,16 +95,16 @@ export class SimulatedJob {
     await this.passTo(0);
   }
 
-  private async work({ fencingToken, attempt, payload, signal, step, sleep }: SimulatedContext): Promise<string> {
+  private async work({ token, attempt, payload, signal, step, sleep }: SimulatedContext): Promise<string> {
     this.calls.push(`payload ${String(payload)}, attempt ${attempt}`);
     const how = await new Promise<MoveName>((resolve) => {
-      this.handlers.set(String(fencingToken), resolve);
+      this.handlers.set(token, resolve);
       signal.addEventListener("abort", () => this.isDeaf || resolve("throw"));
     });
     if (how === "throw") throw new Error("broken");
     if (how === "step and sleep") {
-      await step(`step ${fencingToken}`, () => attempt);
-      await sleep(`sleep ${fencingToken}`, settings.sleepMs);
+      await step(`step ${token}`, () => attempt);
+      await sleep(`sleep ${token}`, settings.sleepMs);
     }
     return `payload ${String(payload)}`;
   }
@@ -136,7 +136,7 @@ export class SimulatedJob {
     const reply = await this.api.act(name, payload, this.simulation.clock.nowMs);
     if (name === "lose the worker") this.simulation["cluster"].crash(WORKER);
     if (name === "start the worker") this.simulation["cluster"].restart(WORKER);
-    if (attemptEnds.includes(name)) this.handlers.get(String(await this.api.executingRun("fencing_token")))?.(name);
+    if (attemptEnds.includes(name)) this.handlers.get(String(await this.api.executingRun()))?.(name);
     // A handler goes to sleep a few turns of the event loop later.
     for (let turn = 0; name === "step and sleep" && turn < 3; turn++) await new Promise(setImmediate);
     if (name === "expire") await this.expireBy(endMs);

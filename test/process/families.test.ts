@@ -55,7 +55,8 @@ test("a bulk cancel takes parents first through a failover, and a bulk redrive l
   const [first, second, third] = await Promise.all(items.map(async ({ id }) => `${(await client.jobs.get(id)).execution_id}:ship`));
   seen.isDown = false;
   assert.match(await typed("dead-letter redrive --all --type ship"), /^redriven 0, refused 3\n.*has an onFailure hook/);
-  assert.match(await typed(`dead-letter redrive ${first} ${second}`), /^redriven 2\nwarning: .* may have been undone/);
+  assert.match(await typed(`dead-letter redrive ${first} ${second}`), /^redriven 0.*may have been undone/s);
+  assert.match(await typed(`dead-letter redrive ${first} ${second} --force`), /^redriven 2/);
   assert.match(await typed(`dead-letter aside ${third} --reason twice`), /warning: .* with --retry ship/);
   assert.match(await typed("job redrive --type order --resume --force"), /^redriven 2 jobs, refused 1\n.*resume with --retry ship/);
   assert.match(await typed(`dead-letter show ${items[2]?.id}`), /repeats its work; to do so, resume with --retry ship --force/);

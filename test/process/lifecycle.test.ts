@@ -9,7 +9,7 @@ import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { seeded } from "../../src/testing/eventqueue.ts";
 import { JobApi, type Send } from "../lifecycle/api.ts";
-import { newModel, type Subject } from "../lifecycle/model.ts";
+import { copyOf, newModel, type Subject } from "../lifecycle/model.ts";
 import { attemptEnds, play, type MoveName } from "../lifecycle/moves.ts";
 import { randomSequence } from "../lifecycle/sequences.ts";
 import { differences, expectedViews } from "../lifecycle/views.ts";
@@ -91,6 +91,8 @@ async function replayer(
   const played: MoveName[] = [];
   return async (count) => {
     for (const name of sequence.splice(0, count)) {
+      // The libraries would try again until the cancelled attempt has ended.
+      if (name === "enqueue again" && play(copyOf(model), name) === "refused") continue;
       played.push(name);
       const expected = { reply: play(model, name), ...expectedViews(model) };
       assert.ok(!model.isUndecided, "choose a seed for which the manual decides every move");

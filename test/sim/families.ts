@@ -2,6 +2,7 @@
 // - I75: a bulk cancel takes a parent that it selects before its child.
 // - I76: an unforced bulk redrive runs a child only if all its ancestors are dead letters without a hook.
 // - I77: a parent hears that its child was cancelled only after that child's descendants have ended.
+// - I142: onFailure doesn't start beside an attempt of a child that was running when the workflow failed.
 
 import { supports } from "../../src/base/state-versions.ts";
 import { parseExecutionId } from "../../src/base/token.ts";
@@ -19,15 +20,19 @@ import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import { FLOW_TYPE } from "./workflow-programs.ts";
 import type { World } from "./world.ts";
+import { hookedSequence } from "../../src/base/abilities.ts";
+import { liveState } from "../../src/jobs/tables/livetable.ts";
 
 type Run = { readonly jobId: string; readonly job: number; readonly sequence: number; readonly root: number; readonly isRedrive: boolean };
 
 export class Families {
-  readonly counts = { cancelledChildren: 0, takenAhead: 0, judgedChildren: 0, heldOutcomes: 0 };
+  readonly counts = { cancelledChildren: 0, takenAhead: 0, judgedChildren: 0, heldOutcomes: 0, awaitedAttempts: 0 };
   private readonly state: State;
   /** The job of each run so far. */
   private readonly owners = new Map<number, string>();
   private runs: Run[] = [];
+  /** For each failed run, the running children that its hook must wait for. */
+  private readonly awaited = new Map<number, Set<number>>();
 
   constructor(state: State) {
     this.state = state;
@@ -59,6 +64,7 @@ export class Families {
       const run = type === "execution.cancelled" ? before.find((each) => each.sequence === sequence) : undefined;
       if (run !== undefined) this.checkOutcome(run);
     }
+    this.checkHooks(before, events);
     // Other commands cancel and redrive too, and events don't say which one did.
     const others: readonly number[] = [commandKind.cancel, commandKind.tend, commandKind.redrive, commandKind.storeSteps];
     for (const { kind } of commandsOf(data)) if (others.includes(kind)) return;
@@ -115,6 +121,22 @@ export class Families {
       const isSafe = letter?.steps?.hasHook === false && this.state.steps.find(letter.sequence)?.root === root;
       demand(isSafe, "I76", `${jobId} was redriven, although ${this.owners.get(root)} may have undone its work`);
       if (letter?.parent === undefined) return;
+    }
+  }
+
+  private checkHooks(before: readonly Run[], events: readonly StoredEvent[]): void {
+    const { live, ties } = this.state;
+    const isRunning = (sequence: number): boolean => live.state[live.find(sequence)] === liveState.running;
+    for (const sequences of this.awaited.values()) for (const sequence of sequences) if (!isRunning(sequence)) sequences.delete(sequence);
+    for (const { type, sequence } of supports(this.state, "heldDescendants") ? events : []) {
+      const failed = type === "execution.failed" ? before.find((each) => each.sequence === sequence) : undefined;
+      const children = failed && this.runs.filter(({ jobId, job }) => this.rootsAbove(jobId)[0] === failed.root && ties.has(job, "parent"));
+      const running = children?.map((child) => child.sequence).filter(isRunning);
+      if (running !== undefined) this.awaited.set(sequence, new Set(running));
+      this.counts.awaitedAttempts += running?.length ?? 0;
+      const started = type === "execution.started" ? this.owners.get(sequence) : undefined;
+      const ahead = started?.includes("~onFailure") ? this.awaited.get(hookedSequence(started)) : undefined;
+      demand(!ahead?.size, "I142", `${started} starts beside a child of its workflow`);
     }
   }
 

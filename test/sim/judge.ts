@@ -43,7 +43,7 @@
 //   I36                  life-cycle.ts: a deletion is final, a pause creates no runs, and a one-off job waits for room
 //   I41                  counts.ts: the kept counts equal a scan
 //   I53 to I58           workflow-ledger.ts: one branch for each race, no lost signal, no orphan, and a hook for each cancellation
-//   I75 to I77           families.ts: bulk actions and cancellations respect ancestors and descendants
+//   I75 to I77, I142     families.ts: bulk actions, cancellations and onFailure respect ancestors and descendants
 // I7 (versions), I8 (installed copies) and I9 (restores) need what is tested by itself.
 
 import { checksum } from "../../src/base/checksum.ts";

@@ -13,13 +13,14 @@ import { Simulation } from "./run.ts";
 // A small job often fits on a node while an earlier large one doesn't.
 const large = { jobType: "http", resources: { cpuMilli: OFFER.cpuMilli, memoryMib: 0 } };
 const small = { jobType: "noop", resources: { cpuMilli: OFFER.cpuMilli / 2, memoryMib: 0 } };
+const retry = { maxAttempts: 3, backoff: "fixed", initialMs: 500, maxMs: 500, multiplier: 1, jitter: 0 } as const;
 
 for (const seed of seeds(1)) {
-  test(`I85: jobs with one key start in order, across types, batches and failovers (PAWL_SEED=${seed})`, async () => {
+  test(`I85: jobs with one key start in order, across types, batches, backoffs and failovers (PAWL_SEED=${seed})`, async () => {
     const simulation = new Simulation({ seed, nodes: 3, faults: [], attached: 0 });
     const { world, judge } = simulation;
     const [check, random] = [new KeyOrderCheck(), seeded(seed)];
-    Object.assign(simulation.face, { failRate: 0, slowRate: 1, slowMs: 1_000 });
+    Object.assign(simulation.face, { failRate: 0.2, slowRate: 1, slowMs: 1_000 });
     await simulation.begin();
     simulation.callers.stop();
     simulation.storming = false;
@@ -33,7 +34,7 @@ for (const seed of seeds(1)) {
       const [node, writer] = [await leader(), new BulkWriter()];
       for (let line = 0; line < 10; line++) {
         const job = { id: `ordered-${batch}-${line}`, key: `default/${Math.floor(5 * random())}`, dueAtMs: Math.floor(world.wallMs) };
-        writer.add(job.id, spec(at(job.dueAtMs), { concurrencyKey: job.key, ...(random() < 0.3 ? large : small) }));
+        writer.add(job.id, spec(at(job.dueAtMs), { concurrencyKey: job.key, retry, ...(random() < 0.3 ? large : small) }));
         check.created(job);
       }
       await simulation.askedAt(node, 1_000, { kind: "create_many", batch: writer.take() });
@@ -41,5 +42,6 @@ for (const seed of seeds(1)) {
     }
     while (check.waiting.size > 0 && world.nowMs < 90_000) await simulation.until(world.nowMs + 1_000);
     assert.ok(seed !== 1 || (check.waiting.size === 0 && check.counted > 40), `${check.counted} were checked, ${check.waiting.size} wait`);
+    assert.ok(seed !== 1 || check.retriesAhead > 3, `only ${check.retriesAhead} retries were ahead of another job`);
   });
 }

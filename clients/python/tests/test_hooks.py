@@ -74,8 +74,8 @@ class Hooks(unittest.TestCase):
         jobs.signal(job, "paid", 7)
         jobs.advance("1s")
         [child] = jobs.jobs(mail).redrive(labels=labels).refusals
-        with self.assertLogs("pawl", "WARNING"):
-            self.assertIn("may have been undone", jobs.jobs(mail).redrive(id=child.id).warnings[child.id])
+        self.assertIn("may have been undone", jobs.jobs(mail).redrive(id=child.id).refusals[0].message)
+        self.assertEqual(jobs.jobs(mail).redrive(id=child.id, force=True).changed, 1)
         jobs.advance("1s")
         self.assertIn("its parent", jobs.jobs(mail).set_aside(labels=labels).warnings[child.id])
         self.assertIn("repeats its work", jobs.jobs(notify).redrive(steps="resume", force=True).refusals[0].message)
@@ -139,6 +139,13 @@ class Declarations(unittest.TestCase):
         self.assertEqual(jobs.enqueue(scan, Order(5), key="u").result(), 2)
         self.assertRaisesRegex(pawl.Rejected, "needs one", jobs.enqueue, scan, Order(1))
         self.assertRaisesRegex(pawl.Rejected, "unique", jobs.enqueue, mail, Order(1), key="u", unique=True)
+
+    def test_a_unique_list_runs_again_once_it_has_finished(self):
+        scan = pawl.define_job("mail", input=Order, output=int, unique="unfinished")
+        for sizes, results in ([(1, 2), [10, 5]], [(5, 10), [2, 1]]):
+            group = jobs.enqueue_many(scan, [Order(size) for size in sizes], key="list")
+            jobs.enqueue_many(scan, [Order(size) for size in sizes], key="list")
+            self.assertEqual([item.result() for item in group.items], results)
 
     def test_a_unique_outbox_row_can_be_resent(self):
         with tempfile.TemporaryDirectory() as folder, closing(sqlite3.connect(f"{folder}/db", isolation_level=None)) as db:

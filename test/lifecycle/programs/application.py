@@ -18,13 +18,13 @@ async def hook(payload, attempt):
 @pawl.define_job(TYPE, queue=f"default:{TYPE}", on_failure=hook, on_cancel=hook, **policy)
 async def job(payload: int, attempt: pawl.Attempt) -> str:
     print(json.dumps({"call": f"payload {payload}, attempt {attempt.number}"}))
-    handlers[attempt.execution_id] = asyncio.get_running_loop().create_future()
-    how = await handlers[attempt.execution_id]
+    handlers[str(attempt.fencing_token)] = asyncio.get_running_loop().create_future()
+    how = await handlers[str(attempt.fencing_token)]
     if how == "throw":
         raise RuntimeError("broken")
     if how == "step and sleep":
-        await attempt.step_async(f"step {attempt.execution_id} {attempt.number}", lambda: attempt.number)
-        await attempt.sleep_async(f"sleep {attempt.execution_id} {attempt.number}", "1h")
+        await attempt.step_async(f"step {attempt.fencing_token}", lambda: attempt.number)
+        await attempt.sleep_async(f"sleep {attempt.fencing_token}", "1h")
     return f"payload {payload}"
 
 

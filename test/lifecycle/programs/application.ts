@@ -12,16 +12,16 @@ const job = defineJob(type, {
   ...(type.endsWith("once") ? { delivery: "at_most_once" } : { retry: { attempts: 2, delay: "1h" } }),
   onFailure: (payload) => print({ call: `payload ${payload}, onFailure` }),
   onCancel: (payload) => print({ call: `payload ${payload}, onCancel` }),
-  async run(payload: number, { executionId, attempt, signal, step, sleep }) {
+  async run(payload: number, { token, attempt, signal, step, sleep }) {
     print({ call: `payload ${payload}, attempt ${attempt}` });
     const how = await new Promise<string>((resolve) => {
-      handlers.set(executionId, resolve);
+      handlers.set(token, resolve);
       signal.addEventListener("abort", () => resolve("throw"));
     });
     if (how === "throw") throw new Error("broken");
     if (how === "step and sleep") {
-      await step(`step ${executionId} ${attempt}`, () => attempt);
-      await sleep(`sleep ${executionId} ${attempt}`, "1h");
+      await step(`step ${token}`, () => attempt);
+      await sleep(`sleep ${token}`, "1h");
     }
     return `payload ${payload}`;
   },
