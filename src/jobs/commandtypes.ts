@@ -139,12 +139,7 @@ export type Command =
    * Stores steps of running attempts. For an HTTP worker, it also records that the worker with this `session` supports steps. All other
    * callers pass 0 as `session`.
    */
-  | {
-      readonly kind: "storeSteps";
-      readonly key: KeyUse | undefined;
-      readonly session: number;
-      readonly writes: readonly StepWrite[];
-    }
+  | { readonly kind: "storeSteps"; readonly key: KeyUse | undefined; readonly session: number; readonly writes: readonly StepWrite[] }
   /** `text` is JSON: a PodWrite, or a list of Adoptions (pods.ts). */
   | { readonly kind: "pod"; readonly key: KeyUse | undefined; readonly text: string }
   | { readonly kind: "adopt"; readonly text: string }

@@ -5,7 +5,12 @@ import { API, type ClusterLink } from "./link.ts";
 import { batchIds } from "../client/find-jobs.ts";
 import { readPage } from "./job-set-reader.ts";
 
-type ListedJob = { readonly job_id: string; readonly status: string; readonly schedule_time: string | null; readonly end_time: string | null };
+type ListedJob = {
+  readonly job_id: string;
+  readonly status: string;
+  readonly schedule_time: string | null;
+  readonly end_time: string | null;
+};
 
 const FAILED = ["failed", "unknown"];
 const FINISHED = [...FAILED, "completed", "cancelled", "missed", "skipped"];

@@ -72,7 +72,11 @@ test("a unique list runs again once it has finished, and not before", async () =
   const item = defineJob("item", { unique: "unfinished", run: (n: number): Promise<number> => pawl.delay(n * 1_000).then(() => n) });
   const total = defineJob("total", { unique: "unfinished", run: (_, { upstream = [] }) => seen.push(upstream.map((run) => run.result)) });
   await using pawl: TestPawl = await testPawl({ jobs: [item, total], now });
-  for (const list of [[1, 5, 2], [1, 5, 2], [3, 6]]) {
+  for (const list of [
+    [1, 5, 2],
+    [1, 5, 2],
+    [3, 6],
+  ]) {
     await pawl.enqueueMany(item, list, { key: "k", then: total });
     await pawl.advance("4s");
     const { items } = await pawl.enqueueMany(item, list, { key: "k", then: total });
@@ -80,7 +84,11 @@ test("a unique list runs again once it has finished, and not before", async () =
     await assert.rejects(pawl.enqueueMany(item, [9], { key: "k", then: total }), { code: "conflict" });
     await pawl.advance("1m");
   }
-  assert.deepEqual(seen, [[1, 5, 2], [1, 5, 2], [3, 6]]);
+  assert.deepEqual(seen, [
+    [1, 5, 2],
+    [1, 5, 2],
+    [3, 6],
+  ]);
 });
 
 test("repeating a unique list that was stored only in part runs the rest", async () => {

@@ -29,7 +29,11 @@ const byReason: Readonly<Record<string, Reword>> = {
   needs_fresh: advise(/start fresh$/, "start over with --fresh"),
   needs_retry: advise(/(with retry: .+)$/, "name the step or child with --retry", withRetryFlags),
   needs_force: (message) =>
-    advise(/(redrive it with|use) force$/, "--force redrives it anyway", (verb) => `${verb} --force`)(message)
+    advise(
+      /(redrive it with|use) force$/,
+      "--force redrives it anyway",
+      (verb) => `${verb} --force`,
+    )(message)
       .replace("key, start fresh.", "key, use --fresh.")
       .replace("retry that step by name", "name that step with --retry"),
   needs_restart: (message) =>

@@ -101,7 +101,13 @@ function requestAt(bulk: Bulk, at: number): Request {
   const classText = bulk.classes[bulk.class(at)] as string;
   const fields = { specJson: bulk.specJson(at), scheduleText, classText, oneShot: spec.schedule.kind === "at", paused: spec.paused };
   const added = { jobId: bulk.jobId(at), nextDueMs: bulk.dueMs(at), fields, runsMax };
-  return { added, spec, atLatestMs: bulk.mode?.atLatestMs ?? Number.POSITIVE_INFINITY, mode: bulk.mode, hasFixedTime: bulk.hasFixedTime(at) };
+  return {
+    added,
+    spec,
+    atLatestMs: bulk.mode?.atLatestMs ?? Number.POSITIVE_INFINITY,
+    mode: bulk.mode,
+    hasFixedTime: bulk.hasFixedTime(at),
+  };
 }
 
 /**

@@ -209,7 +209,13 @@ export function workflowRedriveProblem(state: State, jobId: string, letter: Dead
 const CHECK = "Check that, and then redrive it with force";
 
 /** Refuses a redrive that would repeat a descendant's work, could only fail again, or would undo a newer run's work. */
-function repeatProblem(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice, judged: RedriveJudgment): Reply | undefined {
+function repeatProblem(
+  state: State,
+  jobId: string,
+  letter: DeadLetterRow,
+  choice: RedriveChoice,
+  judged: RedriveJudgment,
+): Reply | undefined {
   const { lost = [], cancelled = [], redriven } = judged;
   const isStrict = supports(state, "continuedRuns") && choice.force !== true;
   const stuck = isStrict ? [...lost, ...cancelled] : lost;
