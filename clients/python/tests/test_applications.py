@@ -98,7 +98,7 @@ class ApplicationsTest(unittest.TestCase):
                 self.assertEqual(jobs.enqueue(count, 1).id, "j")
 
     def test_a_payload_that_does_not_fit_is_handed_back_unless_the_definition_says_otherwise(self):
-        strict, patient = pawl.define_job("t", retry={"invalid": False})(takes_int), pawl.define_job("t", retry={"invalid": True})(takes_int)
+        strict, patient = (pawl.define_job("t", retry={"invalid": each})(takes_int) for each in (False, True))
         with self.assertLogs("pawl"):
             reports = [report_of(job, "new") for job in (strict, patient, pawl.define_job("t")(takes_int))]
         self.assertEqual([(each.get("outcome"), each.get("retry")) for each in reports], [(None, False), *[("declined", None)] * 2])

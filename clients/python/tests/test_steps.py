@@ -67,7 +67,8 @@ class StepsTest(unittest.TestCase):
             each._stop("stopping")
             return 1
 
-        self.assertEqual([(names, result.get("outcome")) for names, result in map(run, (half, whole))], [([], "interrupted"), (["a"], None)])
+        ends = [(names, result.get("outcome")) for names, result in map(run, (half, whole))]
+        self.assertEqual(ends, [([], "interrupted"), (["a"], None)])
 
     def test_neither_a_sleep_nor_a_mistake_can_be_swallowed(self):
         cases = [

@@ -55,6 +55,7 @@ class StepOwner(Protocol):
     number: int
     deadline: float
     _overrun: float
+    _has_heard_stop: bool
     _last_progress: dict[str, Any]
     _token: str
     _is_at_most_once: bool
