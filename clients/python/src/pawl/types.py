@@ -1268,6 +1268,7 @@ class _DeadLetterOptional(TypedDict, total=False):
     restart_warning: str
     cancel_effects: JobCancelEffects
     aside_warning: str
+    held_descendants: list[str]
     has_on_cancel: bool
     on_failure: DeadLetterOnFailure
     refusal: Optional[DeadLetterRefusal]
