@@ -161,13 +161,12 @@ class Ledger:
             return chosen
 
     def store(self, step: dict[str, Any], answered: Answered) -> None:
-        with self._changed:
-            self._report(Report(step["token"], "steps", to_json(step), answered=answered))
+        self.store_together([(step, answered)])
 
     def store_together(self, writes: Sequence[tuple[dict[str, Any], Answered]]) -> None:
         with self._changed:
             for step, answered in writes:
-                self.store(step, answered)
+                self._report(Report(step["token"], "steps", to_json(step), answered=answered))
 
     def confirm(self, count: int, steps: list[dict[str, Any]]) -> None:
         verdicts = iter(steps)
