@@ -3,6 +3,7 @@
 
 import type { TakeAnswer } from "../../client/index.ts";
 import { expect, type CallFault, type CaseHarness, type ForwardedCall, type WorkerCase } from "./harness.ts";
+import { PROMOTION } from "../../definition/workflows.ts";
 
 /** This step's name contains special characters, to check that the worker percent-encodes the name in the step's key. */
 const CHARGE = { name: "charge 1/2 (€)" };
@@ -43,7 +44,7 @@ function withAnswer(exchange: ForwardedCall, change: (answer: TakeAnswer) => Par
 function refusingFirstStep(): CallFault {
   let isEnded = false;
   return async ({ steps }, forward) => {
-    const token = steps?.[0]?.token;
+    const token = steps?.find(({ kind }) => kind !== PROMOTION.kind)?.token;
     if (token !== undefined && !isEnded) {
       const ending = await forward({ steps: [], limit: 0, results: [{ token, outcome: "interrupted" }] });
       if (ending.answer === undefined) return ending;
@@ -87,7 +88,7 @@ export const stepCases: Readonly<Record<string, WorkerCase>> = {
 
   async "failed-step"(harness) {
     const error = "card declined";
-    const jobId = await harness.submit("job", { steps: [{ ...CHARGE, error }, { ...SLEEP, sleep_ms: 1 }, SHIP] });
+    const jobId = await harness.submit("job", { steps: [{ ...CHARGE, error }, { ...SLEEP, sleep_ms: 1 }, SHIP] }, { retry: { max_attempts: 1 } });
     await expectSteps(harness, jobId, { starts: 2, ran: [CHARGE, SHIP], values: [error, 2], advice: "store a failure that was caught" });
   },
 
