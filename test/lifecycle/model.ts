@@ -52,6 +52,8 @@ export type Job = {
   /** The status that a one-off job has once it is finished. */
   ending?: Ending;
   wasSet?: boolean;
+  /** It was cancelled as a dead letter, so a view may show either ending. */
+  wasGivenUp?: boolean;
   /** Whether a cancelled job's id stays taken. It is undecided until the attempt that was cancelled has ended. */
   idClaim?: "kept" | "undecided" | undefined;
   /** A summary that was asked to run again waits for its hook, as a one-off job does. */

@@ -100,6 +100,7 @@ function remove(job: Job, model: Model): string {
 const hasBegun = (run: Run): boolean => run.lastBecause !== "replaced" && (run.attempts > 0 || run.hasSteps);
 
 function cancel(job: Job, model: Model): string {
+  job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
   if (model.kind !== "one-off" || job.isDeleted) return remove(job, model);
   const letter = job.deadLetter;
   const hasWorked = letter !== undefined && (letter.hasSteps || letter.isExtra || letter.ending === "unknown" || model.hasHooks === true);
@@ -111,7 +112,8 @@ function cancel(job: Job, model: Model): string {
 function isCancellable(model: Model): boolean {
   const { job } = model;
   if (job === undefined || job.isDeleted) return false;
-  return !isFinished(model) || (job.deadLetter !== undefined && model.kind !== "copy" && !(model.hasHooks && job.deadLetter.hasSteps));
+  const isOwn = model.kind !== "copy" && job.inSet !== "removed";
+  return !isFinished(model) || (job.deadLetter !== undefined && isOwn && !(model.hasHooks && job.deadLetter.hasSteps));
 }
 
 function isBeingCancelled(model: Model): boolean {
@@ -142,6 +144,7 @@ function set(model: Model, inMs: number): string {
   if ((!isOneOff(model) && model.kind !== "recurring") || (job.inSet !== undefined && !job.isDeleted)) return "refused";
   job.inSet = undefined;
   job.idClaim = undefined;
+  job.wasGivenUp = false;
   const reply = job.isDeleted ? "submitted" : "replaced";
   if (job.isDeleted || isFinished(model)) job.isPaused = false;
   if (isOneOff(model) || job.isDeleted) {
@@ -285,7 +288,8 @@ export const moves = {
   trigger: {
     when: ({ runs }) => runs.length < 3,
     ...onUnfinished((job, model) => {
-      if (isOneOff(model) && ownRuns(model).some((run) => run.hasSteps && run.lastBecause !== "replaced")) return "refused";
+      const hasSteps = job.deadLetter?.hasSteps || ownRuns(model).some((run) => run.hasSteps && run.lastBecause !== "replaced");
+      if (runsOnce(model) && hasSteps) return "refused";
       queueIfDue(model, job);
       addRun(model, job, { isExtra: true });
       return "triggered";
@@ -343,7 +347,8 @@ export const moves = {
     apply: (model) => passTo(model, nextTimerMs(model)),
   },
   "ignore the timeout": {
-    when: (model) => model.runs.some((run) => run.phase === "running" && run.untilMs === nextTimerMs(model)),
+    // A handler with steps gets longer, which the model doesn't describe.
+    when: (model) => model.runs.some((run) => run.phase === "running" && !run.hasSteps && run.untilMs === nextTimerMs(model)),
     apply: (model) => passTo(model, nextTimerMs(model), true),
   },
   expire: {

@@ -31,10 +31,11 @@ function status(model: Model): string | string[] {
   return [...ownRuns(model).map(statusOfRun), ...(isToCome || job.isPaused ? idle : [])];
 }
 
-function result(model: Model): string | undefined {
+function result(model: Model): string | string[] | undefined {
   const { job } = model;
   if (job === undefined) return "not_found";
   if (!isOneOff(model)) return undefined;
+  if (job.wasGivenUp && job.outcome?.ending !== "completed") return ["cancelled", job.outcome?.ending ?? "cancelled"];
   if (job.outcome !== undefined)
     return job.outcome.ending === "completed" && !job.outcome.isErased ? `payload ${job.outcome.payload}` : job.outcome.ending;
   const hasRun = ownRuns(model).some((run) => !run.isExtra && run.lastBecause !== "replaced");
@@ -47,7 +48,7 @@ function why(model: Model): string | string[] {
   const codes: string[] = ownRuns(model).map((run) =>
     isExecuting(run) ? "running" : run.phase === "sleeping" && run.untilMs < Infinity ? "sleeping" : "waiting",
   );
-  const seemsCancelled = job.wasErased === true || (job.wasDeletedLate === true && job.lastEnding === "cancelled");
+  const seemsCancelled = job.wasErased === true || job.wasGivenUp === true || (job.wasDeletedLate === true && job.lastEnding === "cancelled");
   if (job.isDeleted) return ["deleted", ...codes, ...(seemsCancelled ? ["cancelled"] : [])];
   if (job.inSet === "removed") return ["outside_window", ...codes];
   if (isFinished(model)) return job.ending === "cancelled" ? ["ended", "cancelled"] : "ended";

@@ -54,12 +54,12 @@ class Changes:
         mode: str = "replace", keep_signals: bool | None = None,
     ) -> Any:
         """With the mode "keep_unfinished", only a finished job is replaced."""
-        query = {"if_exists": mode, "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}
+        query: dict[str, Any] = {"if_exists": mode, "at_latest": at_latest, "declare_type": declare_type or None, "hold": self._hold}
         query.update(restart=restart or None, keep_signals=keep_signals if restart else keep_signals or None)
         return self._caller.json(Call("POST", JOBS, query, body=body, key=key_or_new(key)))
 
     def cancel(self, job_id: str, key: str | None = None, running: bool = False, final: bool = False) -> bool:
-        """Returns False if there is no such job, or it has finished."""
+        """Returns False if there is no such job, or nothing of it is left to cancel."""
         query = {"finished": "leave", "hold": self._hold, "running": "cancel" if running else None, "final": True if final else None}
         return self.delete(job_id, query, key)
 
