@@ -110,6 +110,7 @@ export function copyOf(model: Model): Model {
 
 export const isOneOff = ({ kind }: Subject): boolean => kind === "one-off" || kind === "group item";
 export const runsOnce = (subject: Subject): boolean => isOneOff(subject) || subject.kind === "summary";
+export const mayKeepId = ({ kind }: Subject): boolean => kind === "one-off" || kind === "summary";
 export const hasUpstream = ({ kind }: Subject): boolean => kind === "summary" || kind === "chained";
 export const hasSchedule = ({ kind }: Subject): boolean => kind === "recurring" || kind === "copy";
 export const isExecuting = ({ phase }: Run): boolean => phase === "running" || phase === "overrunning";
@@ -136,7 +137,7 @@ export function addRun(model: Model, { generation, payload }: Job, fields: Parti
 
 /** A cancelled job keeps its id if its work may have had an effect. */
 function decideId(model: Model, job: Job, run: Run, ending: Ending, getsHook: boolean): void {
-  if (model.kind !== "one-off") return;
+  if (!mayKeepId(model)) return;
   const hasWorked = run.lastBecause !== "replaced" && (getsHook || run.hasSteps || ending === "completed" || ending === "unknown");
   const endsJob = ending === "cancelled" && !job.isDeleted && job.nextMs === Infinity && !job.isDue;
   if (hasWorked && (endsJob || job.idClaim === "undecided")) job.idClaim = "kept";

@@ -13,6 +13,7 @@ import {
   isGone,
   isHeld,
   isOneOff,
+  mayKeepId,
   nextTimerMs,
   ownRuns,
   passTo,
@@ -101,7 +102,7 @@ const hasBegun = (run: Run): boolean => run.lastBecause !== "replaced" && (run.a
 
 function cancel(job: Job, model: Model): string {
   job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
-  if (model.kind !== "one-off" || job.isDeleted) return remove(job, model);
+  if (!mayKeepId(model) || job.isDeleted) return remove(job, model);
   const letter = job.deadLetter;
   const hasWorked = letter !== undefined && (letter.hasSteps || letter.isExtra || letter.ending === "unknown" || model.hasHooks === true);
   job.idClaim = hasWorked ? "kept" : ownRuns(model).some(hasBegun) ? "undecided" : undefined;
@@ -203,7 +204,7 @@ export const moves = {
   "enqueue again": {
     when: isWritable,
     apply(model) {
-      const isUndecided = model.job?.idClaim === "undecided" || (model.kind === "one-off" && isBeingCancelled(model));
+      const isUndecided = model.job?.idClaim === "undecided" || (mayKeepId(model) && isBeingCancelled(model));
       if (isUndecided && !ownRuns(model).some((run) => run.hasSteps)) return "refused";
       if (!isGone(model) || model.job?.idClaim !== undefined) return "kept";
       create(model, isOneOff(model) ? model.nowMs : nextHourMs(model));
