@@ -270,7 +270,9 @@ export const moves = {
     if (hasSchedule(model)) job.isDue = false;
     return "paused";
   }),
-  resume: onUnfinished((job) => {
+  resume: onUnfinished((job, model) => {
+    // The summary may or may not wait for a redrive of an item that failed while it was paused.
+    model.isUndecided ||= model.kind === "group item" && job.isPaused && job.deadLetter !== undefined;
     job.isPaused = false;
     return "resumed";
   }),
