@@ -330,7 +330,7 @@ const deadLetter = Type.Object({
   failures: Type.Integer({ minimum: 0, description: "Consecutive failed executions since one was last handled" }), failing_since: instant,
   queue: Type.Optional(text),
   expires_at: Type.Optional(Type.String({ format: "date-time", description: "From when it is deleted, if its job has finished" })),
-  steps: Type.Optional(Type.Integer({ minimum: 1, description: "Stored steps. Unless it is a workflow, a redrive must say whether to resume" })),
+  steps: Type.Optional(Type.Integer({ minimum: 1, description: "Stored steps, which a redrive keeps unless it starts fresh" })),
   failed_step: Type.Optional(Type.String({ description: "The step that failed the run" })),
   workflow: Type.Optional(Type.Boolean({ description: "Its run was a workflow, which a redrive resumes" })),
   ...redriveAdvice,

@@ -221,7 +221,7 @@ export type PreviewItem = PreviewBody["schedules"][number];
 /** More lines than any list has. */
 const LINES_MAX = 1_000_000_000_000;
 const restart = optional(Type.Boolean({ description: "Cancels a one-off job's runs first. A workflow that has begun needs this" }));
-const keepSignals = optional(Type.Boolean({ description: "With `restart`, false drops the old run's unread signals, and the ids of its signals" }));
+const keepSignals = optional(Type.Boolean({ description: "With `restart`, false drops the unread signals and the known signal ids" }));
 const hold = optional(Type.Boolean({ description: "Start no attempt until the next request for this job that doesn't have hold" }));
 const creating = {
   if_exists: optional(Type.Enum([...ifExistsModes], { description: "What to do if the id is taken. A job without a time is due now" })),
@@ -347,7 +347,7 @@ export const whyQuery = input({
 export const deleteQuery = input({
   running: optional(Type.Enum(["leave", "cancel"])),
   dependants: optional(Type.Enum(["cancel"], { description: "Also delete the jobs that run after it" })),
-  finished: optional(Type.Enum(["leave"], { description: "Cancel instead of deleting: respond with 404 for a completed job, and keep the id of one that has begun" })),
+  finished: optional(Type.Enum(["leave"], { description: "Leave a completed job alone, with 404. A job that has begun keeps its id" })),
   final: optional(Type.Boolean({ description: "Keep its id taken, and also cancel it if it has failed, with a workflow's onCancel" })),
   hold,
 });

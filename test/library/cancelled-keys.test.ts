@@ -33,7 +33,7 @@ for (const [way, cancel] of Object.entries(ways)) {
 
   test(`a job that is cancelled ${way} during a backoff keeps its key only if it gets onCancel`, async () => {
     for (const hooks of [{}, { onCancel: () => undefined }]) {
-      const job = defineJob("mail", { retry: { delay: "1m" }, ...hooks, run: (_: void) => down() });
+      const job = defineJob("mail", { retry: { delay: "1m" }, ...hooks, run: (_payload: void) => down() });
       await using pawl = await testPawl({ jobs: [job], now });
       const { id } = await pawl.enqueue(job, undefined, { key: "k" });
       await pawl.advance("1s");
@@ -45,7 +45,9 @@ for (const [way, cancel] of Object.entries(ways)) {
   test(`the end of an attempt that is cancelled ${way} decides about its key`, async () => {
     for (const completes of [true, false]) {
       // It doesn't read its signal, so a return counts.
-      const job = defineJob("mail", { run: (_: void): Promise<void> => pawl.delay("2s").then(() => (completes ? undefined : down())) });
+      const job = defineJob("mail", {
+        run: (_payload: void): Promise<void> => pawl.delay("2s").then(() => (completes ? undefined : down())),
+      });
       await using pawl: TestPawl = await testPawl({ jobs: [job], now });
       const { id } = await pawl.enqueue(job, undefined, { key: "k" });
       await pawl.advance("1s");
@@ -104,7 +106,7 @@ test("cancelling a failed workflow ends its dead letter with onCancel, unless it
 
 test("cancelling a plain dead letter frees its key, unless a hook has dealt with it", async () => {
   for (const hooks of [{}, { onFailure: () => undefined }]) {
-    const job = defineJob("mail", { ...once, ...hooks, run: (_: void) => down() });
+    const job = defineJob("mail", { ...once, ...hooks, run: (_payload: void) => down() });
     await using pawl = await testPawl({ jobs: [job], now });
     await enqueued(pawl, job);
     await pawl.advance("1s");
@@ -115,7 +117,7 @@ test("cancelling a plain dead letter frees its key, unless a hook has dealt with
 
 test("final keeps the key of a job whose attempt turns out to do nothing, and a deletion frees it at once", async () => {
   for (const isFinal of [true, false]) {
-    const job = defineJob("mail", { run: (_: void): Promise<void> => pawl.delay("2s").then(down) });
+    const job = defineJob("mail", { run: (_payload: void): Promise<void> => pawl.delay("2s").then(down) });
     await using pawl: TestPawl = await testPawl({ jobs: [job], now });
     const { id } = await pawl.enqueue(job, undefined, { key: "k" });
     await pawl.advance("1s");

@@ -18,7 +18,7 @@ async function failedOrder(parcel: Parcel, isDeep = false) {
     onCancel: () => done.push("unpack"),
   });
   const middle = defineWorkflow("middle", { run: (_: void, { call }) => call("ship", ship) });
-  const invoice = defineJob("invoice", { run: (_: void) => (invoices++ === 0 ? Promise.reject(new GiveUp("closed")) : 1) });
+  const invoice = defineJob("invoice", { run: (_payload: void) => (invoices++ === 0 ? Promise.reject(new GiveUp("closed")) : 1) });
   const order = defineWorkflow("order", {
     run: (_: void, { call }) => Promise.all([call("parcel", isDeep ? middle : ship), call("invoice", invoice)]),
     async onFailure(_, { steps }): Promise<void> {

@@ -16,7 +16,7 @@ async function documents(fail: () => never, isStep = false) {
   const write = (): number => (tries++ < 2 ? fail() : done.push("save"));
   const save: JobDefinition<void> = isStep
     ? defineWorkflow("save", { retry, run: (_: void, { step }) => step("write", write) })
-    : defineJob("save", { retry, run: (_: void) => write() });
+    : defineJob("save", { retry, run: (_payload: void) => write() });
   const other = defineJob("other", { run: (name: string) => done.push(name) });
   const pawl = await testPawl({ jobs: [save, other], now, patience: "30s" });
   const { id } = await pawl.enqueue(save, undefined, key);

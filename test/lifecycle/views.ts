@@ -48,7 +48,7 @@ function why(model: Model): string | string[] {
   const codes: string[] = ownRuns(model).map((run) =>
     isExecuting(run) ? "running" : run.phase === "sleeping" && run.untilMs < Infinity ? "sleeping" : "waiting",
   );
-  const seemsCancelled = job.wasErased === true || job.wasGivenUp === true || (job.wasDeletedLate === true && job.lastEnding === "cancelled");
+  const seemsCancelled = job.wasErased || job.wasGivenUp || (job.wasDeletedLate === true && job.lastEnding === "cancelled");
   if (job.isDeleted) return ["deleted", ...codes, ...(seemsCancelled ? ["cancelled"] : [])];
   if (job.inSet === "removed") return ["outside_window", ...codes];
   if (isFinished(model)) return job.ending === "cancelled" ? ["ended", "cancelled"] : "ended";

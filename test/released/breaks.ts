@@ -26,5 +26,5 @@ export const breaks: readonly Break[] = [
   { step: "several unquoted words", gone: "/api/v1/operations/{operation_id}/cancel returns warning" },
   { step: "No filter selects an alert", gone: "POST /api/v1/operations/preview returns repeated" },
   { step: "from before a restored backup", gone: "POST /api/v1/jobs/{job_id}/backfill returns warning" },
-  { step: "that has an `onFailure` hook", edit: { file: "docs/examples/shop/src/admin.ts", was: ".redrive()", now: ".redrive({ force: true })" } },
+  { step: "one that gave a warning", edit: { file: "docs/examples/shop/src/admin.ts", was: "redrive()", now: "redrive({ force: true })" } },
 ];

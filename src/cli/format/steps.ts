@@ -66,7 +66,7 @@ export function redriveAdvice(letter: DeadLetter, run: StepLog): string {
   const text = [...told, ...(calls === undefined ? [resumeAdvice(letter, run)] : [])].join(". ");
   if (reason === undefined) return text;
   if (letter.on_failure && !letter.workflow && letter.steps === undefined) {
-    return `${text} with the same key. Its onFailure hook may have undone its work, so check that and add --force, or --fresh for a new key`;
+    return `${text} with the same key. Its onFailure hook may have undone its work, so check and add --force, or --fresh for a new key`;
   }
   return calls ? `${text} --force` : `${text}. It may have been undone, because ${reason}, so check that and add --force`;
 }

@@ -142,8 +142,8 @@ export function hookBeside(state: State, job: number): number {
 }
 
 /**
- * Whether the job waits for a hook, or an ancestor's failure holds it, or a request with `hold=true` has announced another change to the job,
- * or to the every-node job that it is a copy of (H28i).
+ * Whether the job waits for a hook, or an ancestor's failure holds it, or a request with `hold=true` has announced another change to the
+ * job, or to the every-node job that it is a copy of (H28i).
  */
 export function isOnHold(state: State, job: number): boolean {
   const { holds, everyNode } = state;

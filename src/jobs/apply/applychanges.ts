@@ -338,8 +338,8 @@ function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index
 }
 
 /**
- * `bits`: 1 for its running executions too, 2 for those that run after it, each of which `took` is told of. Without UNFINISHED_CANCEL, it is
- * a deletion, which frees the ids.
+ * `bits`: 1 for its running executions too, 2 for those that run after it, each of which `took` is told of. Without UNFINISHED_CANCEL, it
+ * is a deletion, which frees the ids.
  */
 export function cancel(state: State, ref: JobRef, bits: number, asked: string, index: number, took?: (jobId: string) => void): Reply {
   const [cancelRunning, keepsIds] = [(bits & 1) !== 0, (bits & UNFINISHED_CANCEL) !== 0];

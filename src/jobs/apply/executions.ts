@@ -15,7 +15,6 @@
 
 import { logOf, uncountedAttempts } from "../steps.ts";
 import { hasRoomForJob, isDeleted } from "./admission.ts";
-import { timeRun } from "../tables/classes.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
@@ -63,6 +62,7 @@ import { isAtMostOnce } from "../delivery.ts";
 import { giveUpPlace, keepPlace } from "./places-in-order.ts";
 import { handOverRun } from "./continued-runs.ts";
 import { decideId, settleId } from "./kept-ids.ts";
+import { fillRecord } from "./run-record.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -275,21 +275,9 @@ export function endExecution(
   const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
   const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
   const node = state.nodes.withSession(live.session[slot] as number);
-  record.sequence = live.sequence[slot] as number;
-  record.origin = live.originOf(slot);
-  record.ending = how;
-  record.attempts = live.attempt[slot] as number;
-  record.scheduledAtMs = live.scheduledAtMs[slot] as number;
-  // A worker's clock may be wrong: nothing ends after the entry that says so.
-  record.endAtMs = Math.min(endAtMs, state.clockMs);
-  record.startAtMs = Math.min(startAtMs, record.endAtMs);
-  record.token = live.token[slot] as number;
+  fillRecord(state, slot, how, note, startAtMs, endAtMs);
   record.node = node ? node.number : 0;
-  record.rangeToMs = 0;
   record.rangeCount = state.version > 2 ? uncountedAttempts(state, slot) : 0;
-  record.jobType = state.classOfLive(slot).jobType;
-  record.note = note;
-  if (record.startAtMs > 0) timeRun(state.classOf(job), record.endAtMs - record.startAtMs);
   const keptEnding = how === ending.cancelled && isExtraRun(state, slot) ? jobs.lastEnding(job) : undefined;
   appendRecord(state, job, isFinishing ? jobId : leaving?.jobId);
   if (keptEnding !== undefined) jobs.setLastEnding(job, keptEnding);

@@ -35,7 +35,8 @@ export function isTaken(state: State, found: number, jobId: string): Reply | und
   if (isInTable) return undecidedProblem(state, found, jobId) ?? refused("exists", exists);
   const ended = findEnded(state, jobId);
   if (ended?.keepsId === true) {
-    const how = supports(state, "begunJobsKeepIds") ? "was cancelled, but keeps its id; to free it" : "was cancelled permanently; to free its id";
+    const isFinal = !supports(state, "begunJobsKeepIds");
+    const how = isFinal ? "was cancelled permanently; to free its id" : "was cancelled, but keeps its id; to free it";
     return undecidedProblem(state, 0, jobId) ?? refused("exists", `job ${jobId} ${how}, delete it again`);
   }
   if (!ended || ended.status === "cancelled") return undefined;
