@@ -67,11 +67,8 @@ async function wakeSleeper({ page, client }: Scene): Promise<void> {
   await page.open(`/executions/${(await client.jobs.get(id)).execution_id}`);
   const text = await page.sees(/order 1041 is sleeping in cooling-off until .*Wake now.*Completed charge.*"sku": "DESK-2"/);
   assert.equal(decodeURIComponent(new URL(page.tab.url()).pathname), `/jobs/${id}`);
-  assert.doesNotMatch(text, /Pause|Run now/);
+  assert.doesNotMatch(text, /Pause|Run now|Add a run/);
   assert.deepEqual([await mainButtons(page), await findingsOn(page)], [["Wake now"], []]);
-  await page.press("Add a run");
-  await page.sees(/Add a run of order 1041 This adds a run, which repeats the steps that have already succeeded/);
-  await page.tab.keyboard.press("Escape");
   await page.press("Wake now");
   await page.sees(/skips the rest of the sleep/);
   await page.press("Wake now");

@@ -114,6 +114,10 @@ export class StepPrograms {
       this.counts.completed += Number(status === "completed");
     }
     checkStepRows(state, rows.rows);
-    demand([STEP_TYPE, LIMITED].every((namespace) => state.steps.usageOf(namespace).bytes === 0), "I33", "steps are left behind");
+    demand(
+      [STEP_TYPE, LIMITED].every((namespace) => state.steps.usageOf(namespace).bytes === 0),
+      "I33",
+      "steps are left behind",
+    );
   }
 }

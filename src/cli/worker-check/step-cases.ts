@@ -88,7 +88,11 @@ export const stepCases: Readonly<Record<string, WorkerCase>> = {
 
   async "failed-step"(harness) {
     const error = "card declined";
-    const jobId = await harness.submit("job", { steps: [{ ...CHARGE, error }, { ...SLEEP, sleep_ms: 1 }, SHIP] }, { retry: { max_attempts: 1 } });
+    const jobId = await harness.submit(
+      "job",
+      { steps: [{ ...CHARGE, error }, { ...SLEEP, sleep_ms: 1 }, SHIP] },
+      { retry: { max_attempts: 1 } },
+    );
     await expectSteps(harness, jobId, { starts: 2, ran: [CHARGE, SHIP], values: [error, 2], advice: "store a failure that was caught" });
   },
 
