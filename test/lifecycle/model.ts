@@ -147,7 +147,7 @@ function decideId(model: Model, job: Job, run: Run, ending: Ending, getsHook: bo
 export function endRun(model: Model, run: Run, ending: Ending): void {
   const { job } = model;
   model.runs = model.runs.filter((each) => each !== run);
-  const getsHook = model.hasHooks === true && ending !== "completed" && run.attempts > 0 && !run.isWaived;
+  const getsHook = model.hasHooks === true && ending !== "completed" && (run.attempts > 0 || run.hasSteps) && !run.isWaived;
   if (getsHook) {
     model.hooks = [...model.hooks, `payload ${run.payload}, ${ending === "cancelled" ? "onCancel" : "onFailure"}`];
   }
@@ -175,7 +175,8 @@ export function suspend(model: Model, run: Run, phase: Run["phase"], forMs = Inf
 export function failAttempt(model: Model, run: Run, ending: Ending = "failed"): void {
   const { job } = model;
   const isFinal = ++run.failures >= settings.attempts || model.isAtMostOnce;
-  if (run.isStopping) return endRun(model, run, "cancelled");
+  const owesOnCancel = model.hasHooks === true && run.hasSteps && run.wasDeleted === true && ending === "failed";
+  if (run.isStopping || (owesOnCancel && isFinal)) return endRun(model, run, "cancelled");
   if (isFinal && (run.lastBecause ?? "deleted") === "deleted") return endRun(model, run, ending);
   if (job !== undefined && !run.wasDeleted && (job.failuresInRow !== undefined || run.lastBecause === "replaced")) {
     job.failuresInRow = (job.failuresInRow ?? 0) + 1;

@@ -100,9 +100,13 @@ function remove(job: Job, model: Model): string {
 
 const hasBegun = (run: Run): boolean => run.lastBecause !== "replaced" && (run.attempts > 0 || run.hasSteps);
 
+/** A summary counts as a one-off job only once it no longer waits for its items. */
+const hasOneRun = (job: Job, model: Model): boolean =>
+  isOneOff(model) || (runsOnce(model) && job.nextMs === Infinity && !(job.isRepeated && job.isDue));
+
 function cancel(job: Job, model: Model): string {
   job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
-  if (!mayKeepId(model) || job.isDeleted) return remove(job, model);
+  if (!mayKeepId(model) || !hasOneRun(job, model) || job.isDeleted) return remove(job, model);
   const letter = job.deadLetter;
   const hasWorked = letter !== undefined && (letter.hasSteps || letter.isExtra || letter.ending === "unknown" || model.hasHooks === true);
   job.idClaim = hasWorked ? "kept" : ownRuns(model).some(hasBegun) ? "undecided" : undefined;
@@ -162,7 +166,9 @@ function set(model: Model, inMs: number): string {
 function redrive(model: Model, steps?: "resume" | "fresh"): string {
   const { job } = model;
   const letter = job?.deadLetter;
-  if (job === undefined || letter === undefined || ((letter.hasSteps || model.hasHooks) && steps === undefined)) return "refused";
+  if (job === undefined || letter === undefined) return "refused";
+  // A changed payload gets a new idempotency key, which no hook has refunded.
+  if (steps === undefined && (letter.hasSteps || (model.hasHooks && letter.payload === job.payload))) return "refused";
   if (steps === "resume" && letter.payload !== job.payload) return "refused";
   if (isOneOff(model) && job.wasSet && (job.outcome === undefined || ownRuns(model).length > 0)) return "refused";
   job.deadLetter = undefined;
@@ -292,7 +298,7 @@ export const moves = {
     when: ({ runs }) => runs.length < 3,
     ...onUnfinished((job, model) => {
       const hasSteps = job.deadLetter?.hasSteps || ownRuns(model).some((run) => run.hasSteps && run.lastBecause !== "replaced");
-      if (runsOnce(model) && hasSteps) return "refused";
+      if (hasSteps && hasOneRun(job, model)) return "refused";
       queueIfDue(model, job);
       addRun(model, job, { isExtra: true });
       return "triggered";
@@ -342,7 +348,8 @@ export const moves = {
   throw: onAttempt(failAttempt),
   "step and sleep": {
     ...onAttempt((model, run) => suspend(model, Object.assign(run, { hasSteps: true, failures: 0 }), "sleeping", settings.sleepMs)),
-    when: (model) => executing(model)?.phase === "running",
+    // After an error outside a step, a handler must first reach its stored steps, and this one never does.
+    when: (model) => executing(model)?.phase === "running" && !(executing(model)?.hasSteps && executing(model)?.failures),
   },
   wait: { when: (model) => nextTimerMs(model) < Infinity, apply: (model) => passTo(model, nextTimerMs(model)) },
   "wait at a full table": {
