@@ -77,5 +77,8 @@ test("the next job starts at once when the failing one is cancelled, or gets ano
     await (way === "cancel" ? pawl.cancel(id) : pawl.client.jobs.update(id, { concurrency_key: "another" }));
     await pawl.advance();
     assert.deepEqual(done, ["remove"], way);
+    await pawl.enqueue(other, "later", { concurrencyKey: "another" });
+    await pawl.advance("1h");
+    assert.deepEqual(done, way === "cancel" ? ["remove", "later"] : ["remove", "save", "later"]);
   }
 });

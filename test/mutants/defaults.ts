@@ -37,8 +37,8 @@ export const defaults: readonly Mutant[] = [
   mutant("H41g", "a resume releases descendants while the hook runs", held, {
     file: "src/jobs/families/holds.ts", find: "family?.holding?.hooks.length !== 0", put: "family?.holding === undefined",
   }),
-  mutant("H41g", "a released descendant never wakes", held, {
-    file: "src/jobs/families/holds.ts", find: "  rearm(state, job);\n", put: "",
+  mutant("H41g", "a held descendant is never released", held, {
+    file: "src/jobs/families/holds.ts", find: "state.ties.change(job, { heldBy: undefined });", put: "",
   }),
   mutant("H46i", "a later job overtakes a backoff", order, {
     file: "src/planner/key-order.ts", find: " && !this.awaitsRetry(line, competes)", put: "",
@@ -46,8 +46,8 @@ export const defaults: readonly Mutant[] = [
   mutant("H46i", "a new job overtakes a backoff in its own entry", order, {
     file: "src/jobs/apply/startnew.ts", find: " || state.keptPlaces.withKey(state.keyOf(job)).size > 0", put: "",
   }),
-  mutant("H46i", "giving up a place doesn't wake the key", order, {
-    file: "src/jobs/apply/places-in-order.ts", find: "if (place !== undefined) keys.noteFreed(place.key);", put: "",
+  mutant("H46i", "a run in a backoff has no place in the order of its new key", order, {
+    file: "src/jobs/apply/places-in-order.ts", find: "if (!jobs.has(job, jobFlags.oneShot)) return;", put: "return;",
   }),
   mutant("H28m", "a set for the time that has run runs again", sets, {
     file: "src/jobs/apply/upsert.ts", find: "if (hasRun) return keepOutcome", put: "if (false) return keepOutcome",
