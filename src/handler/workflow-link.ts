@@ -1,5 +1,5 @@
 // What one attempt knows of its run's step log, and how it learns more (H39). It sends the attempt's writes, takes in the outcomes that
-// come back, polls for those of open waits, and keeps the attempt's deadline ahead of its steps. workflow-steps.ts adds the handler's calls.
+// come back, polls for those of open waits, and keeps the attempt's deadline ahead of its steps. workflow-steps.ts adds the calls.
 
 import { stepLabel, type FinishedStep, type LastAttempt } from "../definition/steps.ts";
 import {
@@ -20,7 +20,7 @@ import { HeldCalls } from "./held-calls.ts";
 import { PlainLog } from "./plain-log.ts";
 
 /** `dueAtMs` is on the worker's monotonic clock. */
-export type OpenWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
+export type KnownWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
 
 export const NEVER = Number.POSITIVE_INFINITY;
 
@@ -34,7 +34,7 @@ export abstract class WorkflowLink extends StepRuntime {
   /** What the cluster has said about the descendants since the handler's last call or outcome. */
   protected family: "asked" | "at_work" | "at_rest" | undefined;
   /** All keyed by label: the open waits, the calls that have no outcome yet, and the values that this attempt has sent. */
-  protected readonly waits = new Map<string, OpenWait>();
+  protected readonly waits = new Map<string, KnownWait>();
   protected readonly pending = new Map<string, (outcome: NumberedStep) => void>();
   private readonly sent = new Map<string, string>();
   protected readonly tries = new Map<string, StepTry>();
@@ -188,7 +188,7 @@ export abstract class WorkflowLink extends StepRuntime {
     if (!this.isStopped) this.background(() => this.sync(undefined), true);
   }
 
-  protected *awaitedWaits(): Generator<OpenWait, void> {
+  protected *awaitedWaits(): Generator<KnownWait, void> {
     for (const [label, wait] of this.waits) {
       // A held call waits for all other work, whether or not the handler does.
       if (this.pending.has(label) && (this.awaited.has(label) || (this.held.size > 0 && isWorkLabel(label)))) yield wait;

@@ -19,7 +19,7 @@ import { PlainLog } from "./plain-log.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 import { lostValue } from "../base/lost-values.ts";
 import { lostKindIn } from "./values.ts";
-import { NEVER, WorkflowLink, type OpenWait } from "./workflow-link.ts";
+import { NEVER, WorkflowLink, type KnownWait } from "./workflow-link.ts";
 
 type Opening = Omit<WaitRequest, "value" | "durationMs">;
 /** `describe` returns the child as JSON, with the API's fields. It is called only if the run has no such child yet. */
@@ -404,7 +404,7 @@ export class WorkflowSteps extends WorkflowLink {
   private endPlainAttempt({ errors, sleeps }: PlainLog): void {
     this.ticket = undefined;
     for (const [label, error] of errors) {
-      this.faults.set(error, { name: (this.waits.get(label) as OpenWait).name, hasTriesLeft: true });
+      this.faults.set(error, { name: (this.waits.get(label) as KnownWait).name, hasTriesLeft: true });
       return this.close({ error });
     }
     if (this.storePlainFailures()) return;
