@@ -46,7 +46,7 @@ export const timelines: readonly string[] = [
   ...lettered("H36", "h"),
   ...lettered("H37", "f"),
   ...lettered("H38", "d"),
-  ...lettered("H39", "f"),
+  ...lettered("H39", "h"),
   ...lettered("H40", "e"),
   ...lettered("H41", "f"),
   ...lettered("H42", "e"),
