@@ -36,6 +36,7 @@ export const timelines: readonly string[] = [
   ...lettered("H27", "f"),
   ...lettered("H28", "j"),
   "H28l",
+  "H28m",
   ...lettered("H29", "d"),
   ...lettered("H30", "i"),
   ...lettered("H31", "f"),
