@@ -28,7 +28,7 @@ export const serviceLimits = {
   deployBackupAttempts: 3,
   deployOutputMaxChars: 4_000_000,
   /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
-  workerStopMs: 25_000,
+  workerStopMs: 35_000,
   /** The same for a member, which also writes a checkpoint. */
   memberStopMs: 35_000,
   /**

@@ -23,7 +23,7 @@ spec:
       {{- else }}
       automountServiceAccountToken: false
       {{- end }}
-      terminationGracePeriodSeconds: {{ include "pawl.grace" . | add 25 }}
+      terminationGracePeriodSeconds: {{ include "pawl.grace" . | add 35 }}
       {{- with .initContainers }}
       initContainers: {{ toJson . }}
       {{- end }}
