@@ -1,4 +1,4 @@
-# A Pawl cluster, rendered from the Helm chart (e05e7c75). Pawl's docs/kubernetes.md explains it.
+# A Pawl cluster, rendered from the Helm chart (0f231018). Pawl's docs/kubernetes.md explains it.
 # Set your image in all three places. If you applied a wrong one, run `kubectl delete job pawl-setup` before you apply this again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

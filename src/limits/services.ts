@@ -27,7 +27,7 @@ export const serviceLimits = {
   deploySlowPollMs: 2_000,
   deployBackupAttempts: 3,
   deployOutputMaxChars: 4_000_000,
-  /** After its grace period, a worker service gets this much extra time to kill its remaining runs and report them. */
+  /** After its grace period, a worker service gets this much extra time to stop its remaining runs and report them. */
   workerStopMs: 35_000,
   /** The same for a member, which also writes a checkpoint. */
   memberStopMs: 35_000,

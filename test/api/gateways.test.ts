@@ -43,8 +43,10 @@ async function triesOf(
   const tries: string[] = [];
   let nowMs = 0;
   const after: System["after"] = (delayMs, run) => {
-    nowMs += delayMs;
-    return realSystem.after(0, run);
+    return realSystem.after(0, () => {
+      nowMs += delayMs;
+      run();
+    });
   };
   const send: Transport["send"] = async ({ server }) => {
     tries.push(`${server}@${Math.floor(nowMs / 1_000)}`);

@@ -45,8 +45,8 @@ async function setUp(t: TestContext, like: ConstructorParameters<typeof FakeMach
   const member = new WebSocketServer({
     host: "127.0.0.1",
     port: 0,
-    verifyClient: ({ req }: { req: IncomingMessage }) => {
-      return req.headers.authorization?.startsWith(`Bearer ${GOOD}`) === true;
+    verifyClient: ({ req }: { req: IncomingMessage }, done: (isGood: boolean, status: number, body: string) => void) => {
+      done(req.headers.authorization?.startsWith(`Bearer ${GOOD}`) === true, 401, '{"type":"urn:pawl:problem:unauthorized"}');
     },
   });
   t.after(() => member.close());
@@ -79,7 +79,7 @@ test("a worker service is installed, is unchanged by a second run, and restarts 
     PAWL_WORKER_GRACE: "600s",
   });
   assert.deepEqual([text(places.program), statSync(machine.path(places.workerToken)).mode & 0o777], ["the program", 0o600]);
-  assert.match(text(places.unit), /^TimeoutStopSec=625$[^]*^AmbientCapabilities=/m);
+  assert.match(text(places.unit), /^TimeoutStopSec=635$[^]*^AmbientCapabilities=/m);
   const before = machine.ran.length;
   assert.match(await install(flags), /is already installed/);
   assert.equal(machine.ran.length, before);
@@ -91,7 +91,7 @@ test("a worker service is installed, is unchanged by a second run, and restarts 
   assert.equal(text(places.workerToken), `${GOOD}2\n`);
   await install();
   assert.doesNotMatch(text(places.workerOptions), /TAGS|SHELL/);
-  assert.match(text(places.unit), /^TimeoutStopSec=45$[^]*^ProtectSystem=strict/m);
+  assert.match(text(places.unit), /^TimeoutStopSec=55$[^]*^ProtectSystem=strict/m);
   machine.put(places.unit, `${text(places.unit)}# mine\n`);
   assert.match(await install({ slots: 2 }), /Kept your changes/);
   await assert.rejects(install(flags), /has changes that installing would overwrite/);
@@ -151,6 +151,6 @@ test("the OpenRC script passes the options and honors the grace period", async (
   await install({ tags: ["a $b"], graceMs: 60_000 });
   const script = text(places.initScript).replaceAll("/etc/pawl", machine.path("/etc/pawl"));
   const printed = execFileSync("/bin/sh", ["-c", `${script}\nprintenv PAWL_WORKER_TAGS; echo $retry $command_user`], { encoding: "utf8" });
-  assert.equal(printed, "a $b\nTERM/85/KILL/5 pawl:pawl\n");
+  assert.equal(printed, "a $b\nTERM/95/KILL/5 pawl:pawl\n");
   await assert.rejects(machine.install({ yes: true }), /this machine runs a worker as a service/);
 });

@@ -79,6 +79,7 @@ test("H15: after a restore, a backfill runs the times that are unknown or missed
     leader.pass(20 * SECOND);
     const atMs = machine.clockMs;
     machine.entry([{ kind: "restored", reason: "restore", clusterId: "r-1", atMs, catchUp, tokenFloor: tokenFloorAt(atMs) }]);
+    machine.up("n");
     leader.elect();
     leader.settle();
     const history = HistoryStore.open(new Crashable(1).disk.files, 0, { ...noHistory, nextOrdinal: 4 });

@@ -161,7 +161,7 @@ test("H30e: an at-most-once run wakes, but is neither snoozed nor repeated after
 });
 
 test("H30g: a step beyond a limit fails its run without retries, and is named", () => {
-  const { stepsMax, stepsMaxBytes, stepValueMaxBytes } = limits;
+  const { stepsMax, largeValuesMaxBytes: stepsMaxBytes, largeValueMaxBytes: stepValueMaxBytes } = limits;
   const cases = [
     [stepsMax, 0, ""],
     [stepsMaxBytes / stepValueMaxBytes, stepValueMaxBytes, "1"],

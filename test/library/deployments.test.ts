@@ -57,7 +57,7 @@ test("an old process can repeat its `set` of a schedule that a set has adopted",
   await app.pawl.setSchedules("system", schedules);
   assert.equal((await set("1h")).status, "unchanged");
   await assert.rejects(set("2h"), { code: "exists" });
-  assert.match(app.warnings.join("\n"), /^the setting `keep` of bill doesn't cover a schedule's runs.*$/);
+  assert.deepEqual(app.warnings, []);
 });
 
 async function dropLeftover(app: Application, id: string): Promise<void> {

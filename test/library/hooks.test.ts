@@ -99,7 +99,6 @@ test("cancel() with `running` stops the attempt, and the next run under its key 
   assert.equal(await pawl.cancel(next, { running: true }), true);
   await pawl.advance("1h");
   assert.deepEqual(events, ["cancelled a", "cancelled b"]);
-  assert.equal(await pawl.cancel(scan, 1, 0 as never), false);
 });
 
 test("isLastAttempt follows the attempts that count, and status() has the last error", async () => {

@@ -180,13 +180,13 @@ test("no other call of the library changes anything if it is given a dry run", a
       }
     }
   }
-  assert.equal(await pawl.cancel({ id, dryRun: true } as never), true);
+  await assert.rejects(pawl.cancel({ id, dryRun: true } as never), { code: "invalid" });
   assert.deepEqual(await shop.changedSince(before), []);
-  const foreseen = [[key], [failed], [failed, true], ["missing"]] as const;
+  const foreseen = [[key, true], [failed], ["missing"]] as const;
   const dry = await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final, dryRun: true }));
   assert.deepEqual(
     [dry, await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final }))],
-    [[true, false, true, false], dry],
+    [[true, true, false], dry],
   );
 });
 
@@ -212,9 +212,7 @@ test("a row's own column, or an option that is switched off in words, is no dry 
   await using shop = await Shop.open(t, []);
   const { pawl, mail } = shop;
   const cancels: readonly ((id: string) => Promise<unknown>)[] = [
-    (id) => pawl.cancel({ id, dry_run: true } as never),
     (id) => pawl.cancel({ id, customer: 7, dryRun: true } as never),
-    (id) => pawl.cancel(id, { dryRun: "false" } as never),
     (id) => pawl.client.jobs.cancel(id, { dryRun: "0" } as never),
   ];
   for (const cancel of cancels) {

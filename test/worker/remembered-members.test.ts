@@ -17,6 +17,7 @@ class Dialer {
   readonly dialed: string[] = [];
   readonly failures: string[] = [];
   readonly connection: MemberConnection;
+  isPawls = true;
   private readonly system = Object.assign(new TestSystem(), { random: () => 0.9 });
   private socket = new EventEmitter();
 
@@ -40,9 +41,11 @@ class Dialer {
   }
 
   refuse(...statuses: readonly number[]): void {
+    const { isPawls } = this;
     for (const statusCode of statuses) {
       const response = Object.assign(new EventEmitter(), { statusCode });
       this.socket.emit("unexpected-response", {}, response);
+      if (isPawls) response.emit("data", Buffer.from('{"type":"urn:pawl:problem:any"}'));
       response.emit("end");
       const { length } = this.dialed;
       for (let ms = 0; ms < 2 * limits.workerReconnectMaxMs && this.dialed.length === length; ms++) this.system.advance(1);
@@ -61,6 +64,13 @@ test("a configured server can reject a worker permanently, but a remembered one 
   dialer.refuse(503, 401, 403);
   assert.deepEqual(dialer.dialed, ["a", "old", "a"]);
   assert.deepEqual(dialer.failures, ["forbidden"]);
+});
+
+test("a proxy's refusal ends no worker", () => {
+  const dialer = new Dialer(["https://a"], []);
+  dialer.isPawls = false;
+  dialer.refuse(401, 403);
+  assert.deepEqual([dialer.dialed, dialer.failures], [["a", "a", "a"], []]);
 });
 
 test("a configured server's list replaces the remembered members, even if it is empty", () => {

@@ -21,11 +21,7 @@ import { jobId as jobIdSchema, newJob } from "../schemas.ts";
 
 const fields = {
   topic: Type.String({ description: "What `waitFor` listens on" }),
-  value: Type.Optional(
-    Type.Unknown({
-      description: `Any JSON of up to ${limits.largeValueMaxBytes} bytes`,
-    }),
-  ),
+  value: Type.Optional(Type.Unknown({ description: `Any JSON of up to ${limits.largeValueMaxBytes} bytes` })),
   id: Type.Optional(Type.String({ minLength: 1, maxLength: 256, description: "A later signal with this id is ignored by the same run" })),
 };
 const runSignal = input(fields);
