@@ -28,7 +28,8 @@ export class AttemptSteps {
     this.options = options;
   }
 
-  readonly step = ((name, run, options?: WorkflowStepOptions) => this.started().step(name, run, options)) as StepFunctions["step"];
+  readonly step = ((name, run, options?: WorkflowStepOptions, ...more: unknown[]) =>
+    this.started().step(name, run, options, more)) as StepFunctions["step"];
   readonly sleep = ((name, until) => this.started().sleep(name, until)) as StepFunctions["sleep"];
 
   readonly isLastAttempt = (): boolean => this.runtime?.isLastAttempt ?? this.attempt.lastAttempt !== undefined;

@@ -66,10 +66,13 @@ export class WorkflowSteps extends WorkflowLink {
     this.reportStray();
   }
 
-  step(name: string, run: StepFunction, options?: WorkflowStepOptions): Promise<unknown> {
+  step(name: string, run: StepFunction, options?: WorkflowStepOptions, more: readonly unknown[] = []): Promise<unknown> {
     return this.ask("step", name, (label) => {
       this.needFunction(name, run);
-      const policy = this.orGiveUp(label, () => policyOf(this.job, options));
+      const policy = this.orGiveUp(label, () => {
+        if (more.some((each) => each !== undefined)) throw new TypeError("put all options into the third argument");
+        return policyOf(this.job, options);
+      });
       this.nextTry(name, run, policy);
     });
   }

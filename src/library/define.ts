@@ -1,6 +1,6 @@
 // Creates job definitions. A definition is plain data, so any copy of the library can enqueue or run it.
 
-import { checkNames, invalid } from "./errors.ts";
+import { checkNames, checkNoMore, invalid } from "./errors.ts";
 import { isUnique, SETTINGS, settingFields } from "./fields.ts";
 import type { AfterJson, JsonSafe, StandardSchema } from "../base/json-types.ts";
 import type { DefinedJob, JobOptions } from "./handler-types.ts";
@@ -33,7 +33,8 @@ export function defineJob<Payload = void, Result = unknown, Item extends JobDefi
   type: string,
   options?: JobOptions<Payload, Result, Item>,
 ): DefinedJob<JobDefinition<JsonSafe<Payload>, AfterJson<Awaited<Result>>>, Payload, Awaited<Result>, Item>;
-export function defineJob(type: string, options: JobDefinition["options"] = {}): object {
+export function defineJob(type: string, options: JobDefinition["options"] = {}, ...more: unknown[]): object {
+  checkNoMore("defineJob", more);
   return define(type, options, {});
 }
 
@@ -58,7 +59,8 @@ export function defineWorkflow<Payload = void, Result = unknown>(
   type: string,
   options?: WorkflowOptions<Payload, Result>,
 ): DefinedWorkflow<JobDefinition<JsonSafe<Payload>, AfterJson<Awaited<Result>>>, Payload, Awaited<Result>>;
-export function defineWorkflow(type: string, options: JobDefinition["options"] = {}): object {
+export function defineWorkflow(type: string, options: JobDefinition["options"] = {}, ...more: unknown[]): object {
+  checkNoMore("defineWorkflow", more);
   return define(type, options, { isWorkflow: true });
 }
 

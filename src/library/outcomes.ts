@@ -84,6 +84,8 @@ function failureOf(id: string, { status, error, execution_id, result_omitted: om
 
 /** Details are read last, so they are never the older part. */
 export async function readStatus(link: ClusterLink, job: JobReference, options: unknown): Promise<JobSnapshot> {
+  // `map` passes an index.
+  if (isObject(options)) checkNames(options, ["details", "output"]);
   const withDetails = isObject(options) && wantsDetails(options["details"]);
   const outcome = await readOutcome(link, job);
   const snapshot = snapshotOf(outcome);

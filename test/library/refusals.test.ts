@@ -29,6 +29,8 @@ test("a misplaced or unknown argument sends nothing", async () => {
     [own, "cancel", pay, 1, { labels }],
     [own, "cancel", pay, 1, {}, { running: true }],
     [own, "cancel", { id: "a", running: true }],
+    [own, "status", "a", { detail: true }],
+    [{ defineJob } as Loose, "defineJob", "pay", {}, { retry: { attempts: 9 } }],
     [own, "wake", pay, 1, { dryRun: true }],
     [own, "erase", { label: "user=42" }, 1],
     [own, "erase", "a", {}, { dryRun: true }],

@@ -43,6 +43,10 @@ class Note:
 
 
 class RoundTripTest(unittest.TestCase):
+    def test_keys_that_json_would_merge_are_refused(self):
+        with self.assertRaisesRegex(pawl.Rejected, "payload.counts: .*two of its keys"):
+            pawl.define_job("t")(lambda _: None)._write_payload({"counts": {1: "a", "1": "b"}})
+
     def assert_refused(self, kind, value, field):
         with self.assertRaises(pawl.Rejected) as caught:
             pawl.define_job("t", input=kind)._write_payload(value)

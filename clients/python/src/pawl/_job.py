@@ -60,6 +60,8 @@ def with_time(fields: Mapping[str, Any]) -> dict[str, Any]:
 
 def to_timedelta(given: Duration, field: str) -> timedelta:
     try:
+        if isinstance(given, bool):
+            raise TypeError(given)
         return given if isinstance(given, timedelta) else timedelta(seconds=_seconds(given) if isinstance(given, str) else given)
     except (TypeError, ValueError, OverflowError):
         raise invalid(field, f'must be a timedelta, a number of seconds, or text like "1h30m"; got {given!r}') from None

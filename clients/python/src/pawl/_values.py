@@ -94,7 +94,10 @@ def encode(value: object, path: str) -> Any:
     if value is None or (isinstance(value, (str, int, float)) and not isinstance(value, Enum)):
         return value
     if isinstance(value, Mapping):
-        return {_key_text(encode(key, path)): encode(each, f"{path}.{key}") for key, each in value.items()}
+        written = {_key_text(encode(key, path)): encode(each, f"{path}.{key}") for key, each in value.items()}
+        if len(written) < len(value):
+            raise Mismatch(path, "JSON turns two of its keys into the same text, like 1 and '1'")
+        return written
     if isinstance(value, (list, tuple, set, frozenset)):
         items = [encode(each, f"{path}.{at}") for at, each in enumerate(value)]
         # A set's order differs between processes, and equal payloads must have equal JSON.
