@@ -128,7 +128,10 @@ export class WorkflowLedger {
     demand((run.stopped.get(name) ?? Number.POSITIVE_INFINITY) > token, "I80", `${step} begins, although it was stopped`);
     demand(!hasHeard, "I54", `${step} begins after its worker has heard of the cancellation`);
     if (name.endsWith("-undo")) {
-      demand(run.stored.has(name.replace("-undo", "-ship")), "I140", `${step} begins before the parcel has shipped`);
+      // An at-most-once job tries each step once, so its parcel can fail before it ships.
+      const pack = run.stored.get(name.replace("-undo", "-pack"));
+      const hasFailed = pack !== undefined && pack.value === undefined;
+      demand(hasFailed || run.stored.has(name.replace("-undo", "-ship")), "I140", `${step} begins before the parcel has shipped`);
       this.counts.reactions++;
     }
     run.calls.set(name, (run.calls.get(name) ?? 0) + 1);

@@ -64,7 +64,9 @@ export class SimStorage {
     }
     this.removing.clear();
     for (const [name, file] of this.removed) {
-      if (!this.files.has(name) && this.random() < 0.5) this.files.set(name, file);
+      // A file can't come back without the folder of its database.
+      const [folder = ""] = /^state-\d+/.exec(name) ?? [];
+      if (!this.files.has(name) && this.random() < 0.5 && (folder === "" || this.stores.has(folder))) this.files.set(name, file);
     }
     this.removed.clear();
     for (const [name, file] of this.files) {
