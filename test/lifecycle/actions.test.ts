@@ -184,10 +184,7 @@ test("no other call of the library changes anything if it is given a dry run", a
   assert.deepEqual(await shop.changedSince(before), []);
   const foreseen = [[key, true], [failed], ["missing"]] as const;
   const dry = await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final, dryRun: true }));
-  assert.deepEqual(
-    [dry, await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final }))],
-    [[true, true, false], dry],
-  );
+  assert.deepEqual([dry, await inTurn(foreseen, ([each, final]) => pawl.cancel(order, each, { final }))], [[true, true, false], dry]);
 });
 
 const PYTHON_CALLS = `
