@@ -1,7 +1,9 @@
 // Runs the Python package's own tests against scripted servers.
 
+import { delimiter } from "node:path";
 import { test } from "node:test";
-import { needsPython, runUnittest } from "./python.ts";
+import { temporaryFolder } from "../support/processes.ts";
+import { needsPython, pythonEnv, runPython, runUnittest } from "./python.ts";
 
 const options = needsPython();
 
@@ -28,3 +30,11 @@ await test("the Python package has no import circle", options, () => runUnittest
 await test("the Python library fits threads, frameworks and builds", options, () => runUnittest("test_applications.py"));
 
 await test("Python handlers get the values that were enqueued", options, () => runUnittest("test_values.py"));
+await test("Python handlers tell an omitted result from an absent one", options, () => runUnittest("test_upstream.py"));
+
+await test("Python works with Pydantic and SQLAlchemy", needsPython("pip"), async (t) => {
+  const target = temporaryFolder(t);
+  const pip = ["-m", "pip", "install", "--quiet", "--retries=1", "--no-compile", "--target", target, "pydantic>=2,<3", "sqlalchemy>=2,<3"];
+  await runPython(pip, process.env as Record<string, string>);
+  await runUnittest("test_companions.py", { PYTHONPATH: [pythonEnv["PYTHONPATH"], target].join(delimiter) });
+});

@@ -1,6 +1,5 @@
 """What a handler is called with: a payload that equals the one that was enqueued, and the attempt only where it is wanted."""
 
-import importlib.util
 import json
 import unittest
 from dataclasses import dataclass
@@ -42,11 +41,7 @@ class Note:
     about: Any
 
 
-class RoundTripTest(unittest.TestCase):
-    def test_keys_that_json_would_merge_are_refused(self):
-        with self.assertRaisesRegex(pawl.Rejected, "payload.counts: .*two of its keys"):
-            pawl.define_job("t")(lambda _: None)._write_payload({"counts": {1: "a", "1": "b"}})
-
+class ValueTestCase(unittest.TestCase):
     def assert_refused(self, kind, value, field):
         with self.assertRaises(pawl.Rejected) as caught:
             pawl.define_job("t", input=kind)._write_payload(value)
@@ -63,6 +58,12 @@ class RoundTripTest(unittest.TestCase):
     def assert_accepted(self, kind, value):
         pawl.define_job("t", input=kind)._write_payload(value)
 
+
+class RoundTripTest(ValueTestCase):
+    def test_keys_that_json_would_merge_are_refused(self):
+        with self.assertRaisesRegex(pawl.Rejected, "payload.counts: .*two of its keys"):
+            pawl.define_job("t")(lambda _: None)._write_payload({"counts": {1: "a", "1": "b"}})
+
     def test_a_dataclass_that_would_change_is_refused(self):
         self.assert_refused(Price, Price(3), ".cents")
         self.assert_refused(dict[str, list[Price]], {"a": [Price(3)]}, ".a.0.cents")
@@ -72,33 +73,6 @@ class RoundTripTest(unittest.TestCase):
         self.assert_accepted(Price, {"cents": 3})
         self.assert_accepted(Any, Price(3))
         self.assert_accepted(list[Note], (Note(1, {1: (datetime.now(timezone.utc), Refund(1))}),))
-
-    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs Pydantic")
-    def test_a_model_arrives_equal_or_is_refused(self):
-        from pydantic import BaseModel, Field, SecretStr, field_serializer, field_validator
-
-        class Login(BaseModel):
-            password: SecretStr
-
-        class OpenLogin(Login):
-            _reveal = field_serializer("password", when_used="json")(lambda self, value: value.get_secret_value())
-
-        class Purge(BaseModel):
-            dry_run: bool = Field(False, serialization_alias="dryRun")
-            hidden: int = Field(0, exclude=True)
-            own_name: str = Field("", alias="ownName")
-
-        class Order(BaseModel):
-            cents: int
-            _scale = field_validator("cents")(lambda value: value * 100)
-
-        for kind in Login, Any:
-            self.assert_refused(kind, Login(password="s3cret"), ".password")
-        self.assert_refused(Purge, Purge(dry_run=True), ".dry_run")
-        self.assert_refused(Purge, Purge(hidden=1), ".hidden")
-        self.assert_refused(Order, Order(cents=3), ".cents")
-        self.assert_accepted(OpenLogin, OpenLogin(password="s3cret"))
-        self.assert_accepted(Purge, Purge(ownName="*" * 10))
 
 
 class Logs(Protocol):
