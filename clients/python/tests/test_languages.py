@@ -23,7 +23,7 @@ echo = pawl.define_job("ts_echo", input=Bill, output=Bill)
 finished = threading.Event()
 
 
-@pawl.define_job("py_defer")
+@pawl.define_job("py_defer", retry={"invalid": False})
 def defer(bill: Bill) -> Bill:
     return Bill(bill.amount * 2, bill.due + timedelta(days=1))
 
