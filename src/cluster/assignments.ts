@@ -16,10 +16,12 @@ import { StartAbouts, whyAwaited, type RecordOf } from "../jobs/views/abouts.ts"
 import { joinedWarnings, warnedText } from "../jobs/warnings.ts";
 import { formatDuration } from "../base/time.ts";
 import { limits } from "../limits.ts";
-import type { CallResult, OwnAttempt, TimedOut } from "../worker/remote/calls.ts";
+import type { CallResult, OwnAttempt, TakeCall, TimedOut } from "../worker/remote/calls.ts";
 import { pinned, startBatch } from "../worker/session.ts";
 import type { StartBatch } from "../worker/types.ts";
 import { isAtMostOnce } from "../jobs/delivery.ts";
+
+const CLOCK_SLACK = 1.1;
 
 export type CallClocks = { readonly nowMs: number; readonly wallMs: number };
 
@@ -183,12 +185,21 @@ export class Assignments {
         continue;
       }
       const sinceMs = (assigned.sinceMs ??= nowMs);
-      const { timeoutMs, heartbeatMs } = this.state.classOfLive(assigned.slot);
-      const isSilent = heartbeatMs !== undefined && nowMs - Math.max(sinceMs, assigned.aliveAtMs) >= heartbeatMs;
-      if (!isSilent && nowMs - sinceMs < this.allowedMs(assigned.slot, timeoutMs)) continue;
-      const error = isSilent ? `no heartbeat for ${formatDuration(heartbeatMs)}` : `timed out after ${timeoutMs} ms`;
-      assigned.overrun = { error, endAtMs: nowMs + limits.overrunMaxMs };
+      const error = this.timeoutError(assigned, nowMs - sinceMs, nowMs);
+      if (error !== undefined) assigned.overrun = { error, endAtMs: nowMs + limits.overrunMaxMs };
     }
+  }
+
+  private timeoutError({ slot, aliveAtMs }: Assignment, ranMs: number, nowMs: number): string | undefined {
+    const { timeoutMs, heartbeatMs } = this.state.classOfLive(slot);
+    const isSilent = heartbeatMs !== undefined && Math.min(ranMs, nowMs - aliveAtMs) >= heartbeatMs;
+    if (isSilent) return `no heartbeat for ${formatDuration(heartbeatMs)}`;
+    return ranMs < this.allowedMs(slot, timeoutMs) ? undefined : `timed out after ${timeoutMs} ms`;
+  }
+
+  /** Behind a proxy, the member that stopped an attempt needn't be the one that hears of its end. The members' clocks differ a little. */
+  private stoppedElsewhere(assigned: Assignment, startAtMs: number, { nowMs, wallMs }: CallClocks): string | undefined {
+    return this.timeoutError(assigned, CLOCK_SLACK * (wallMs - startAtMs), nowMs);
   }
 
   /** Each write of a workflow moves its deadline (H39). */
@@ -203,13 +214,15 @@ export class Assignments {
   }
 
   /** Reports an attempt's result to the leader. Returns false if the attempt no longer needs a result. */
-  report(result: CallResult, clocks: CallClocks, mayBeCutShort = false): boolean {
+  report(result: CallResult, clocks: CallClocks, { mayBeCutShort, isLeaving }: Pick<TakeCall, "mayBeCutShort" | "isLeaving">): boolean {
     const assigned = this.byToken.get(result.token);
     if (assigned === undefined) return false;
     if (!isReportDue(assigned, clocks)) return true;
     const startAtMs = this.startOf(assigned, result.durationMs, clocks);
     const isFinished = result.outcome === "completed" && !mayBeCutShort;
-    if (assigned.overrun !== undefined && !isFinished) this.writeTimeout(assigned, assigned.overrun.error, clocks);
+    const wasStopped = result.outcome === "interrupted" && !isLeaving;
+    const timeout = assigned.overrun?.error ?? (wasStopped ? this.stoppedElsewhere(assigned, startAtMs, clocks) : undefined);
+    if (timeout !== undefined && !isFinished) this.writeTimeout(assigned, timeout, clocks);
     else if (result.outcome === "completed") this.writeSuccess(assigned, result, startAtMs, clocks);
     else if (result.snooze !== undefined) this.write(assigned, resultOutcome.snoozed, startAtMs, JSON.stringify(result.snooze), clocks);
     else this.writeFailure(assigned, result, startAtMs, clocks);

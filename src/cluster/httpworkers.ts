@@ -282,7 +282,7 @@ export class HttpWorkers {
     // If the call has both steps and a result for the same attempt, store the steps first. Otherwise the result could be applied before
     // them.
     if (!isStored && endsWithStep(call)) return undefined;
-    for (const result of call.results) if (assignments.report(result, clocks, call.mayBeCutShort)) isStored = false;
+    for (const result of call.results) if (assignments.report(result, clocks, call)) isStored = false;
     if (isStored && call.keepsOpen) call.results = [];
     if (!isStored || !hasLease(caller, nowMs)) return undefined;
     if (call.isLeaving && assignments.count === 0) return this.leave(caller, assignments.session, nowMs);

@@ -51,6 +51,19 @@ test("an attempt stays open until its handler ends, and is a timeout however tha
   }
 });
 
+test("an attempt that one member has stopped is a timeout at another too, unless its worker is leaving", () => {
+  for (const policy of [{ timeoutMs: TIMEOUT_MS }, { heartbeatMs: TIMEOUT_MS }]) {
+    const endingOf = (ageMs: number, isLeaving: boolean): string[] => {
+      const { cluster, token, fields } = started(VERSION, policy);
+      const { machine } = cluster;
+      machine.state.live.startedAtMs[machine.only("a")] = machine.clockMs - ageMs;
+      cluster.call({ ...fields, isLeaving, results: [{ token, outcome: "interrupted" }] }, 1);
+      return cluster.endings;
+    };
+    assert.deepEqual([endingOf(TIMEOUT_MS, false), endingOf(TIMEOUT_MS / 2, false), endingOf(TIMEOUT_MS, true)], [["failed"], [], []]);
+  }
+});
+
 test("a run that is cancelled during an overrun ends as cancelled", () => {
   const endings = [VERSION, VERSION - 1].flatMap((version) => {
     const { cluster } = started(version);
