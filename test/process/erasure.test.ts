@@ -112,7 +112,7 @@ test("after an erasure, no file of any member has the text, and other jobs are w
   await assert.rejects(jobs.erase(failed), /stored steps/);
   await jobs.cancel(failed, { final: true });
   assert.equal((await jobs.erase(failed)).erased.length, 2, "the job and its hook");
-  const [run] = await listed(client.executions, { job_id: failed.id });
+  const [run] = await listed(client.executions, { job_id: failed.id, status: "failed" });
   assert.deepEqual([run?.error, (await client.jobs.get(failed.id)).removed], ["erased", "erased"]);
   await assert.rejects(client.executions.logs(run?.execution_id ?? ""), { code: "not_found" });
   await jobs.erase({ label: `user=${SECRET}` });
