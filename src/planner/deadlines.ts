@@ -9,14 +9,13 @@ import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 import { retryAt } from "./retry.ts";
 import { ClockSteps } from "./clock-steps.ts";
+import { planLimits } from "../limits/planning.ts";
 
 export type DeadlineItems = {
   readonly due: { readDue(lane: number): number; rewind(lane: number): void };
   isProposed(item: number): boolean;
   note(item: number, seen: number): void;
 };
-
-const SCANS_PER_PLAN = 16_384;
 
 export class Deadlines {
   readonly timeouts = new ResultWriter();
@@ -50,7 +49,7 @@ export class Deadlines {
     const { live } = this.state;
     this.steps.look(nowMs, monotonicMs);
     let left = budget;
-    for (let scans = 0; left > 0 && scans < SCANS_PER_PLAN; scans++) {
+    for (let scans = 0; left > 0 && scans < planLimits.scans; scans++) {
       const item = this.items.due.readDue(lane.deadline);
       this.areRead = item === 0;
       if (item === 0) return left;

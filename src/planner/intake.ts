@@ -1,6 +1,7 @@
 // Reads due items from the wheel, a bounded number in each plan.
 
 import { lane } from "../jobs/state.ts";
+import { planLimits } from "../limits/planning.ts";
 
 /** The wheel as the planner sees it. */
 export interface DueLists {
@@ -12,11 +13,6 @@ export interface DueLists {
   isArmed(item: number): boolean;
   isDue(item: number): boolean;
 }
-
-/** One plan reads this many items, or twice what it may propose. */
-const READS_PER_PLAN = 4_096;
-/** While there are more than that: a queue gets no turn before its jobs are read, and they may be behind a million of another queue. */
-const READS_BEHIND = 65_536;
 
 export class Intake {
   /** Whether every item that was due at the last plan has been read. */
@@ -33,12 +29,12 @@ export class Intake {
 
   /** Reads some of each lane, however many another lane has, and then the rest. Returns how many. */
   read(budget: number): number {
-    const max = this.isFlooded ? READS_BEHIND : Math.max(READS_PER_PLAN, 2 * budget);
+    const max = this.isFlooded ? planLimits.readsBehind : Math.max(planLimits.reads, 2 * budget);
     let left = max;
     for (const part of [0.5, 1]) {
       for (let at: number = lane.jobs; at < lane.deadline; at++) left -= this.readLane(at, Math.ceil(left * part));
     }
-    this.isFlooded = max - left >= READS_PER_PLAN;
+    this.isFlooded = max - left >= planLimits.reads;
     this.isComplete = left > 0 && !this.due.isBehind;
     return max - left;
   }

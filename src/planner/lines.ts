@@ -23,11 +23,8 @@ import { Places } from "./waitplaces.ts";
 import { Shares } from "./shares.ts";
 import { hasRunRoomIn } from "../jobs/run-room.ts";
 import { isBounded } from "../jobs/tables/classes.ts";
+import { planLimits } from "../limits/planning.ts";
 
-/** One plan opens up to this many key lines whose rates allow a start again. */
-const OPENS_PER_PLAN = 65_536;
-/** One plan takes up to this many runs from backlogs. */
-const SPLITS_PER_PLAN = 32_768;
 /** A run without an arrival number is numbered as it joins its key line, from a range below all real ones. */
 const UNNUMBERED = -(2 ** 52);
 
@@ -399,14 +396,14 @@ export class Lines {
   /** Called at the start of each plan. Returns false if some key lines that can start a run are still throttled. */
   begin(nowMs: number): boolean {
     this.nowMs = nowMs;
-    this.splitsLeft = SPLITS_PER_PLAN;
+    this.splitsLeft = planLimits.splits;
     if (this.fairnessChanges !== this.state.groups.fairnessChanges) this.followFairness();
     const { madeKeyLines: rows } = this;
     const { keys } = this.state;
     if (rows !== undefined && rows.parked.size > 0)
       for (const key of keys.freedSince(this.keysFreed) ?? rows.parked.keys()) this.reopen(key);
     this.keysFreed = keys.freedCount;
-    for (let left = OPENS_PER_PLAN; left > 0; left--) {
+    for (let left: number = planLimits.opens; left > 0; left--) {
       const row = rows?.throttled.first ?? 0;
       if (row === 0 || (rows?.order[row] as number) > nowMs) return true;
       this.open(row);

@@ -50,10 +50,10 @@ import { takeSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
 import { Targets } from "./targets.ts";
 import { servedOnNodeSince } from "../jobs/everynode.ts";
+import { planLimits } from "../limits/planning.ts";
 
 export type { DueLists, Planned };
 
-const SCANS_PER_PLAN = 16_384;
 const READS_OF_FLOOD = 12_000;
 const STARTS_OF_DRAIN = 256;
 
@@ -290,7 +290,7 @@ export class Planner {
     this.queueOpensAtMs = Number.POSITIVE_INFINITY;
     const { asksAll } = this;
     this.asksAll = false;
-    for (let looks = 0; left > 0 && looks < SCANS_PER_PLAN; looks++) {
+    for (let looks = 0; left > 0 && looks < planLimits.scans; looks++) {
       const line = this.lines.next();
       if (line === undefined) return;
       const used = this.planHead(line, line.flow, nowMs);

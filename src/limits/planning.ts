@@ -1,0 +1,14 @@
+// How much one plan may do. These bound the leader's pauses, and must never decide which runs start.
+
+export const planLimits = {
+  /** Due items read from the wheel, unless the plan may propose more than half as many. */
+  reads: 4_096,
+  /** While there are more than that. A queue gets no turn before its jobs are read, and they may be behind a million of another queue. */
+  readsBehind: 65_536,
+  /** Looks at waiting runs, and at deadlines. */
+  scans: 16_384,
+  /** Key lines whose rates allow a start again. */
+  opens: 65_536,
+  /** Runs taken from backlogs. */
+  splits: 32_768,
+} as const;
