@@ -145,6 +145,8 @@ export const introducedIn = {
   keepOfRuns: 8,
   /** A job's run becomes a workflow at its first step. A workflow can be retried, await its family's rest, and stop one child. */
   oneSetOfRules: 8,
+  /** A run that waits to retry stores the nodes on which it has failed. */
+  failedNodes: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -6,7 +6,6 @@ import { resultOutcome } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { logOf } from "../jobs/steps.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import type { UnfitNode } from "../jobs/views/unfit-nodes.ts";
 import { isWorkflow, waitsOf } from "../jobs/waits.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
@@ -66,7 +65,6 @@ export class NodeFitness {
   private summary = "";
   private nowMs = 0;
   private reviewAtMs = Number.NEGATIVE_INFINITY;
-  private running: { readonly atMs: number; readonly types: ReadonlyMap<number, ReadonlySet<string>> } | undefined;
 
   constructor(state: State, leases: Leases) {
     this.state = state;
@@ -171,27 +169,17 @@ export class NodeFitness {
       for (const [session, tally] of type.tallies) if (tally.isDoubted) doubted.set(session, tally);
       if (doubted.size === 0) continue;
       const hasSuspect = [...doubted.values()].some(({ isSuspect }) => isSuspect);
-      const isEarly = [...doubted.values()].some(({ streakSinceMs }) => nowMs - streakSinceMs < fitnessLimits.firstResultsMs);
+      const sinceMs = Math.min(...[...doubted.values()].map(({ streakSinceMs }) => streakSinceMs));
+      // Bad payloads look just like a broken node, until another node completes something.
       const speaks = (session: number): boolean => {
         const tally = type.tallies.get(session);
-        // Before anything has completed, it is enough to be running the type without having failed it.
-        return tally === undefined ? hasSuspect || (isEarly && this.runningTypes(session)?.has(name) === true) : tally.isWitness;
+        return tally === undefined ? hasSuspect : tally.isWitness && (hasSuspect || tally.completedAtMs >= sinceMs);
       };
       const sessions = state.nodes.rows.map(({ session }) => session);
       const witnesses = new Set(sessions.filter((each) => !doubted.has(each) && this.leases.usable(each, nowMs) && speaks(each)));
       if (witnesses.size > 0) verdicts.set(name, { type, doubted, witnesses });
     }
     return verdicts;
-  }
-
-  private runningTypes(session: number): ReadonlySet<string> | undefined {
-    const { state, nowMs } = this;
-    if (this.running === undefined || nowMs - this.running.atMs >= fitnessLimits.runningScanMs) {
-      const typesOf = (slots: readonly number[]): Set<string> =>
-        new Set(slots.filter((slot) => state.occupies(slot)).map((slot) => typeName(state.classOfLive(slot))));
-      this.running = { atMs: nowMs, types: new Map([...rowsBySession(state.live)].map(([each, slots]) => [each, typesOf(slots)])) };
-    }
-    return this.running.types.get(session);
   }
 
   isGone(session: number): boolean {
@@ -215,7 +203,7 @@ export class NodeFitness {
   /**
    * Whether a shunned node may get a run that can afford to fail: as its next `trial`, ahead of the others of the `nodeCount` eligible
    * nodes, or as `overflow` when they are full. Until it is suspect, bad payloads may explain its failures. So it gets all overflow, and
-   * is the `last_resort` of any run now and then. So is a suspect, ever more rarely, because its outage may be over.
+   * is the `last_resort` of a run with one attempt now and then. So is a suspect, ever more rarely, because its outage may be over.
    */
   admits(session: number, needs: ClassSpec, as: "trial" | "overflow" | "last_resort", nodeCount: number): boolean {
     const verdict = this.verdicts.get(typeName(needs));
@@ -242,7 +230,7 @@ export class NodeFitness {
     if (this.lastChoices.has(session) || this.doubted.has(session)) return false;
     for (const { type, doubted } of this.verdicts.values()) {
       const isDue = [...doubted.values()].some((tally) => tally.isSuspect && this.isTrialDue(tally));
-      if (isDue && [...type.tallies.values()].some((tally) => this.nowMs - tally.endedAtMs < fitnessLimits.firstResultsMs)) return false;
+      if (isDue && [...type.tallies.values()].some((tally) => this.nowMs - tally.endedAtMs < fitnessLimits.busyTypeMs)) return false;
     }
     return true;
   }

@@ -75,6 +75,7 @@ import { FamilyTable } from "./families/family-table.ts";
 import { Mailboxes } from "./tables/mailboxes.ts";
 import { Ties } from "./tables/ties.ts";
 import { KeptPlaces } from "./tables/kept-places.ts";
+import { FailedNodes } from "./tables/failed-nodes.ts";
 
 /** Lanes of the wheel: due jobs and ready executions by priority, then deadlines. */
 export const lane = { jobs: 0, ready: 3, deadline: 6, count: 7 } as const;
@@ -119,6 +120,7 @@ export class State {
   readonly streaks: Streaks;
   readonly targetWaits: TargetWaits;
   readonly keptPlaces: KeptPlaces;
+  readonly failedNodes: FailedNodes;
   readonly steps: StepLogs;
   readonly ties: Ties;
   readonly mailboxes: Mailboxes;
@@ -192,6 +194,8 @@ export class State {
   woken = 0;
   kept = 0;
   replaced = 0;
+  /** Likewise: the new due times of the latest jobs whose delays were ended. The planner puts those ahead of a backlog. */
+  readonly endedDelays = new Map<number, number>();
   /** Likewise: entries that filed something, what they filed, and the runs whose values `keep` removed or had to leave. */
   readonly removals = { filings: 0, scrubs: 0, filed: 0, runs: 0, postponed: 0 };
   /** Jobs that ended and are kept. */
@@ -231,6 +235,7 @@ export class State {
     this.streaks = new Streaks(this.cold);
     this.targetWaits = new TargetWaits(this.cold);
     this.keptPlaces = new KeptPlaces(this.cold);
+    this.failedNodes = new FailedNodes(this.cold);
     this.steps = new StepLogs(this.cold, ({ root, extras }) => {
       if (extras?.mailbox !== undefined) this.mailboxes.drop(extras.mailbox);
       if (extras?.hasFamily === true) this.families.close(root);
@@ -413,6 +418,7 @@ export class State {
   get held(): readonly (readonly [string, (key: string, value: Uint8Array) => void])[] {
     const { schedules, classes, links, alerts, principals, operations, calendars, formerNodes } = this;
     const number = (key: string): number => Number.parseInt(key, 16);
+    const byRow = ["holds", "ties", "hooks", "skips", "streaks", "targetWaits", "keptPlaces", "failedNodes"] as const;
     return [
       [coldKeys.schedules, (key, value) => schedules.restore(number(key), utf8Text(value))],
       [coldKeys.classes, (key, value) => classes.restore(number(key), utf8Text(value))],
@@ -430,14 +436,8 @@ export class State {
       [coldKeys.segments, (_, value) => this.segments.restoreClosed(value)],
       [coldKeys.endedCounts, (key, value) => this.endedCounts.restore(key, value)],
       [coldKeys.erasures, (_, value) => this.erasures.restore(value)],
-      [coldKeys.holds, (key, value) => this.holds.restore(number(key), value)],
-      [coldKeys.ties, (key, value) => this.ties.restore(number(key), value)],
+      ...byRow.map((name) => [coldKeys[name], (key: string, value: Uint8Array) => this[name].restore(number(key), value)] as const),
       [coldKeys.unattendeds, (key) => void this.families.unattended.add(number(key))],
-      [coldKeys.hooks, (key, value) => this.hooks.restore(number(key), value)],
-      [coldKeys.skips, (key, value) => this.skips.restore(number(key), value)],
-      [coldKeys.streaks, (key, value) => this.streaks.restore(number(key), value)],
-      [coldKeys.targetWaits, (key, value) => this.targetWaits.restore(number(key), value)],
-      [coldKeys.keptPlaces, (key, value) => this.keptPlaces.restore(number(key), value)],
       [coldKeys.pods, (key, value) => this.pods.restore(number(key), value)],
       [coldKeys.formerNodes, (key, value) => formerNodes.restore(key, value)],
       [coldKeys.parents, (key, value) => this.everyNode.restoreParent(number(key), value)],

@@ -20,8 +20,12 @@ export const fitnessLimits = {
   suspectConfirmations: 3,
   /** Last attempts avoid a node once it has failed this many different runs in a row. */
   doubtRuns: 10,
-  /** For this long after its first such failure, another node only has to be running the type. Later, it has to complete it. */
-  firstResultsMs: 30_000,
+  /** A job type counts as busy for this long after a result. */
+  busyTypeMs: 30_000,
+  /** A last attempt avoids at most this many of the nodes that have failed its run. */
+  failedNodesMax: 8,
+  /** It stops waiting for another node once no run like it has started for this long, or for its timeout if that is longer. */
+  otherNodeWaitMs: 3_600_000,
   /** A node's successes count as evidence only while it fails at most this share of its recent attempts. */
   witnessFailureShare: 0.25,
   recentAttempts: 32,
@@ -31,8 +35,6 @@ export const fitnessLimits = {
   /** How long evidence lasts without a new result: that against a suspect node, and any other. */
   suspectKeptMs: 300_000,
   evidenceKeptMs: 60_000,
-  /** How long a scan of what the nodes are running stays valid. */
-  runningScanMs: 1_000,
   /** How many job types and failed runs the leader keeps evidence about. Beyond that, it ignores new types and forgets the oldest runs. */
   failingTypesMax: 1_024,
   failedRunsMax: 16_384,

@@ -11,4 +11,10 @@ export const planLimits = {
   opens: 65_536,
   /** Runs taken from backlogs. */
   splits: 32_768,
+  /** Gates that are tried, of each kind (planner/gates.ts). */
+  gates: 256,
+  /** Flows that open gates let through and that then start nothing. */
+  idleWakes: 1_024,
+  /** While no more flows than this are held, each plan looks at them all. */
+  fewHeld: 16,
 } as const;

@@ -7,6 +7,8 @@ export const sharingLimits = {
   overtakesMax: 20,
   /** How often a waiting run tries to claim suitable nodes that no older run has claimed. */
   claimLookMs: 500,
+  /** How many woken one-off jobs are remembered, to start them ahead of a backlog. */
+  endedDelaysMax: 65_536,
   /** How many HTTP or email alerts a member may run beyond its slots. Apply reads this, so a change needs a new state version. */
   spareAlertSlots: 2,
   /** How many more rates, and turns, of concurrency keys are remembered than the cluster can have jobs. */

@@ -11,7 +11,7 @@ import { pauseOf } from "../jobs/tables/classes.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
-import { RunClaim, type RunLine, type ClaimTarget, type QueueShare } from "./line.ts";
+import { RunClaim, type Flow, type RunLine, type ClaimTarget, type QueueShare } from "./line.ts";
 import type { Pools } from "./pools.ts";
 import type { Reserved } from "./reserved.ts";
 import { spareSlots } from "../jobs/spare-slots.ts";
@@ -21,6 +21,7 @@ export interface Heads {
   waitingSinceMs(line: RunLine): number | undefined;
   head(line: RunLine): number;
   turnOf(line: RunLine): number;
+  wake(flow: Flow): void;
 }
 
 type Seat = KeyId | QueueShare | NodeRow;
@@ -129,8 +130,11 @@ export class Claims {
     claim.isActive = true;
     this.advance(claim, want);
     const isHeld = holds(claim, want, seat);
-    if (isHeld) line.flow.yieldedAtMs = this.nowMs;
-    return isHeld;
+    if (!isHeld) return false;
+    line.flow.yieldedAtMs = this.nowMs;
+    // The claimant may be behind this run at a gate.
+    this.heads.wake(claim.line.flow);
+    return true;
   }
 
   /** In a fair queue, a run counts as waiting since its key's turn. The age of a backlog doesn't put its key ahead of others (H36). */

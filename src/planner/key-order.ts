@@ -70,7 +70,7 @@ export class KeyOrder {
     const competes = (other: Line): boolean => this.competes(line, other, sinceMs, nowMs);
     const counts = (other: Line): boolean => !other.flow.hasSteps && competes(other);
     if (isReading || !lines.splitBefore(line, counts)) {
-      lines.shares.closeFlow(line.flow);
+      lines.shares.gates.hold(line.flow, "reading", true);
       return true;
     }
     if (line.first !== first) return true;

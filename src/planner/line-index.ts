@@ -2,7 +2,7 @@
 // (L4) An execution needs the type, resources and template in its pinned definition (H12). If the job's needs have changed, it joins a
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 //      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
-//      which can start while the jobs before them find no slot (H58).
+//      which can start while the jobs before them find no slot (H58), and last attempts that avoid some nodes (H57g).
 
 import type { ClassSpec } from "../definition/spec.ts";
 import { needsOf, requiredAbilities } from "../jobs/apply/admission.ts";
@@ -11,15 +11,16 @@ import { mayUseSpareSlot } from "../jobs/spare-slots.ts";
 import type { State } from "../jobs/state.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import { runKind } from "../jobs/tables/livetable.ts";
-import { Line, type LineNeeds, type WaitList } from "./line.ts";
+import { Line, turnKind, type LineNeeds, type WaitList } from "./line.ts";
 import type { Shares } from "./shares.ts";
+import { origin } from "../jobs/apply/executions.ts";
 
 export class LineIndex {
   /** By id. */
   readonly lines: WaitList[];
   private readonly freeIds: number[] = [];
-  /** Three lines per class: for due jobs, for due jobs that would wait for room (H4f), and for ready executions. */
-  private readonly byClass: Line[] = [];
+  /** For each kind, three lines per class: for due jobs, for due jobs that would wait for room (H4f), and for ready executions. */
+  private readonly byClass: Line[][] = Object.keys(turnKind).map(() => []);
   /** An execution gets a separate line if it needs different resources than its class does (L4). Keyed by class and resources. */
   private readonly pinned = new Map<string, Line>();
   /** Indexed by the required abilities. */
@@ -42,25 +43,28 @@ export class LineIndex {
     const isPinned = slot !== 0 && state.live.version[slot] !== state.jobs.revision[job];
     const own = isPinned ? needsOf(state, slot) : shared.spec;
     if (mayUseSpareSlot(state, job, own)) return this.pinnedLine(slot, shared, { ...own, mayUseSpareSlot: true }, job);
+    if (state.failedNodes.avoidedBy(slot) !== undefined) return this.pinnedLine(slot, shared, own);
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (requiredAbilities(state, slot) !== 0) return this.pinnedLine(slot, shared, own);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
     const needsRunRoom = slot === 0 && mustNotSkip(state, job) && !state.alerts.rows.has(job);
     const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
-    const known = this.byClass[place];
+    const kind = kindOf(state, job, slot);
+    const byClass = this.byClass[kind] as Line[];
+    const known = byClass[place];
     if (known !== undefined && known.shared === shared) return known;
     if (known !== undefined) this.end(known);
-    const created = this.make(shared, shared.spec, slot !== 0, needsRunRoom);
-    this.byClass[place] = created;
+    const created = this.make(shared, shared.spec, kind, slot !== 0, needsRunRoom);
+    byClass[place] = created;
     return created;
   }
 
-  private make(shared: ShardClass, needs: LineNeeds, isReady: boolean, needsRunRoom = false): Line {
+  private make(shared: ShardClass, needs: LineNeeds, kind: number, isReady: boolean, needsRunRoom = false): Line {
     const created = new Line(
       this.freeIds.pop() ?? this.lines.length,
       shared,
       needs,
-      this.shares.flow(shared, needs, isReady, needsRunRoom),
+      this.shares.flow(shared, needs, kind, isReady, needsRunRoom),
     );
     this.lines[created.id] = created;
     return created;
@@ -88,7 +92,9 @@ export class LineIndex {
     const abilities = requiredAbilities(this.state, slot);
     const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues} ${isAlert && (slot === 0 ? "due" : "ready")}`;
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
-    const name = `${jobs.class[job]} ${jobType} ${namespace} ${needsSteps} ${needsRoom} ${abilities} ${isUntrusted} ${size} ${where}`;
+    const [kind, avoided] = [kindOf(this.state, job, slot), this.state.failedNodes.avoidedBy(slot)];
+    const nodes = `${needsSteps} ${abilities} ${isUntrusted} ${size} ${avoided?.join()} ${where}`;
+    const name = `${jobs.class[job]} ${jobType} ${namespace} ${kind} ${needsRoom} ${nodes}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
     const created = this.make(
@@ -105,7 +111,9 @@ export class LineIndex {
         needsRoom,
         abilities,
         mayUseSpareSlot: isAlert,
+        avoided,
       },
+      kind,
       slot !== 0,
     );
     created.isOver = true;
@@ -130,6 +138,17 @@ export class LineIndex {
 export function jobOf(state: State, item: number): number {
   const slot = state.liveOfItem(item);
   return slot === 0 ? item : (state.live.job[slot] as number);
+}
+
+/** `slot` is 0 for a job that is due. */
+function kindOf({ live, jobs, hooks, ties, endedDelays }: State, job: number, slot: number): number {
+  if (slot !== 0) {
+    if (live.attempt[slot] !== 0 || live.needsSteps(slot)) return turnKind.retried;
+    if (live.originOf(slot) !== origin.scheduled) return live.isOfPast(slot) ? turnKind.repeated : turnKind.requested;
+    if (hooks.has(job) || ties.has(job, "parent")) return turnKind.called;
+  }
+  if (endedDelays.size === 0) return turnKind.scheduled;
+  return endedDelays.get(job) === (slot === 0 ? jobs.dueAtMs[job] : live.scheduledAtMs[slot]) ? turnKind.requested : turnKind.scheduled;
 }
 
 function sameNeeds({ jobType, resources, placement, hasLargeValues, isUntrusted }: ClassSpec, other: ClassSpec): boolean {

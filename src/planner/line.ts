@@ -9,6 +9,7 @@ import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { RowHeap } from "../base/row-heap.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
+import type { Rotation } from "./rotation.ts";
 
 /** A linked list of timing wheel items. The links are stored in waitplaces.ts. */
 export class WaitList {
@@ -22,8 +23,17 @@ export class WaitList {
   }
 }
 
-/** `needsRoom` marks runs that can't begin their first step yet, because their namespace or the cluster is at its limit for steps. */
-export type LineNeeds = RunNeeds & { readonly needsRoom?: boolean };
+/**
+ * `needsRoom` marks runs that can't begin their first step yet, because their namespace or the cluster is at its limit for steps. `avoided`
+ * are the numbers of the nodes that a last attempt avoids (H57g).
+ */
+export type LineNeeds = RunNeeds & { readonly needsRoom?: boolean; readonly avoided?: readonly number[] | undefined };
+
+/**
+ * The kinds of runs that take turns within a priority (shares.ts). `requested` are triggers and ended delays, `repeated` are redrives and
+ * backfills, and `called` are children and hooks.
+ */
+export const turnKind = { retried: 0, requested: 1, repeated: 2, called: 3, scheduled: 4, resumed: 5 } as const;
 
 /** Waiting runs with the same policies and concurrency key: a whole `Line` if its jobs have no keys, and otherwise a `KeyLine`. */
 export interface RunLine {
@@ -113,6 +123,8 @@ export class Flow {
   readonly share: QueueShare;
   readonly priority: number;
   readonly lines = new Heap<Line>(goesBefore);
+  readonly kind: number;
+  /** Whether its runs are executions, rather than due jobs. */
   readonly isReady: boolean;
   readonly hasSteps: boolean;
   /** Whether it holds due jobs that all wait while their namespace has no room for runs. */
@@ -128,10 +140,13 @@ export class Flow {
   /** When a key's limit or rate last held one of its runs back. */
   limitedAtMs = 0;
   throttledAtMs = 0;
-  /** Nothing more from this flow can start in the current plan. */
-  isClosed = false;
+  /** Where it is held, in which plan it last was, and the gate that it has just come from (gates.ts). */
+  waiters: Waiters | undefined;
+  heldInPlan = 0;
+  wokenFrom: Gate | undefined;
 
-  constructor(share: QueueShare, priority: number, isReady: boolean, hasSteps: boolean) {
+  constructor(share: QueueShare, priority: number, kind: number, isReady: boolean, hasSteps: boolean) {
+    this.kind = kind;
     this.hasSteps = hasSteps;
     this.share = share;
     this.priority = priority;
@@ -140,16 +155,27 @@ export class Flow {
 
   /** Whether its due runs must wait for an unapplied entry that queues earlier ones. */
   get isBehindQueueing(): boolean {
-    return !this.isReady && !this.share.isFair && (this.share.queueing[this.priority] as number) > 0;
+    return !this.isReady && this.kind === turnKind.scheduled && !this.share.isFair && (this.share.queueing[this.priority] as number) > 0;
+  }
+
+  get laneKind(): number {
+    return this.hasSteps && !this.share.isFair ? turnKind.resumed : this.kind;
   }
 
   /** The heap that holds this flow while it has runs that can start. */
-  get group(): Heap<Flow> {
-    const { ready, due, resumed } = this.share.groups[this.priority] as FlowGroup;
-    if (this.share.isFair) return due;
-    if (this.hasSteps) return resumed;
-    return this.isReady ? ready : due;
+  get lane(): Heap<Flow> {
+    return (this.share.group(this.priority).lanes[this.laneKind] ??= newLane(this.laneKind));
   }
+
+  /** The heap that it is in now, if it has any runs. */
+  get heap(): Heap<Flow> {
+    return this.waiters?.lanes.get(this.lane) ?? this.lane;
+  }
+}
+
+/** The flows whose runs use steps take turns. Of the others, the earliest goes first. */
+export function newLane(kind: number): Heap<Flow> {
+  return new Heap(kind === turnKind.resumed ? hasEarlierTurn : isEarlier);
 }
 
 /** Whether a limit has held back runs like the line's since `dueMs`. A run waits for its key's rate unseen, so that always counts. */
@@ -157,21 +183,15 @@ export function hasWaitedForLimit({ flow, key, shared }: RunLine, dueMs: number)
   return shared.rate !== undefined || flow.share.limitedAtMs >= dueMs || (key !== undefined && flow.limitedAtMs >= dueMs);
 }
 
-/** The flows of one priority, earliest first: `ready` for existing executions, and `due` for due jobs or a fair queue. */
+/** The flows of one priority. */
 export type FlowGroup = {
-  readonly ready: Heap<Flow>;
-  readonly due: Heap<Flow>;
-  /**
-   * The flows whose runs use steps. These flows take turns, and together they get every other start. The remaining starts go to `ready` and
-   * `due`.
-   */
-  readonly resumed: Heap<Flow>;
+  /** By kind. */
+  readonly lanes: (Heap<Flow> | undefined)[];
   wasResumedLast: boolean;
-  /**
-   * If the most recently started run came from `ready`, this is when that run began waiting. Otherwise it is 0. If a job in `due` was due
-   * before this time, it goes ahead of the next run from `ready`.
-   */
-  readySinceMs: number;
+  /** The kind of the last start that was neither scheduled nor resumed. */
+  extraKind: number;
+  /** When that run began waiting, or 0 if a scheduled run has started since. A scheduled run that has waited longer goes next. */
+  extraSinceMs: number;
   /** In a fair queue, the keys that have starts in flight (turns.ts). */
   readonly proposedTurns: Map<KeyId | undefined, { readonly turnMs: number; starts: number }>;
 };
@@ -181,16 +201,34 @@ function goesBefore(one: Line, other: Line): boolean {
   return (one.turnMs - other.turnMs || one.headDueAtMs - other.headDueAtMs || one.ticket - other.ticket) < 0;
 }
 
+/** A run that was queued has a new ticket, but was ahead of the jobs that are still due (planner.ts, P4). */
 function isEarlier(one: Flow, other: Flow): boolean {
-  return goesBefore(one.lines.first as Line, other.lines.first as Line);
+  const line = one.lines.first as Line;
+  const rival = other.lines.first as Line;
+  const isTied = line.turnMs === rival.turnMs && line.headDueAtMs === rival.headDueAtMs;
+  return isTied && one.isReady !== other.isReady ? one.isReady : goesBefore(line, rival);
+}
+
+function hasEarlierTurn(one: Flow, other: Flow): boolean {
+  return one.turn < other.turn;
+}
+
+/** A place in the order of stride scheduling. `turn` tells when `pass` was set, and `at` is an index in a heap. */
+export type PassOrder = { pass: number; turn: number; at: number };
+
+export function hasEarlierPass(one: PassOrder, other: PassOrder): boolean {
+  return one.pass === other.pass ? one.turn < other.turn : one.pass < other.pass;
 }
 
 /** The first level of stride scheduling (shares.ts): the queues of one namespace together. Its fields are like a `QueueShare`'s. */
 export class FamilyShare {
   readonly family: QueueFamily;
   /** Its queues that have runs to start. */
-  readonly busy = new Heap<QueueShare>((one, other) => one.pass < other.pass);
+  readonly busy = new Heap<QueueShare>(hasEarlierPass);
+  /** How many of its flows have waiting items. */
+  open = 0;
   pass = 0;
+  turn = 0;
   front = 0;
   at = -1;
 
@@ -203,22 +241,19 @@ export class QueueShare {
   readonly queue: QueueRow;
   readonly parent: FamilyShare;
   readonly flows = new Map<string, Flow>();
-  /** Indexed by priority. */
-  readonly groups: readonly FlowGroup[] = [0, 1, 2].map(() => ({
-    ready: new Heap(isEarlier),
-    due: new Heap(isEarlier),
-    readySinceMs: 0,
-    resumed: new Heap<Flow>((one, other) => one.turn < other.turn),
-    wasResumedLast: false,
-    proposedTurns: new Map(),
-  }));
-  /** For each priority, how many flows have waiting items. Despite the name, closed flows count too. */
+  /** Indexed by priority. There can be very many queues, so each group is made when it is first needed. */
+  readonly groups: (FlowGroup | undefined)[] = [undefined, undefined, undefined];
+  /** Its held flows, by gate, and the last plan that woke the first of them. */
+  readonly waiters = new Map<Gate, Waiters>();
+  wokenInPlan = 0;
+  /** For each priority, how many flows have waiting items. Held flows count too. */
   readonly open = [0, 0, 0];
   /**
    * The counters for stride scheduling (shares.ts, S1). `pass` is the queue's counter, and `passes` holds a counter for each priority.
    * `front` is the counter of the priority that was served last.
    */
   pass = 0;
+  turn = 0;
   readonly passes = [0, 0, 0];
   front = 0;
   /** How many starts have been proposed but not yet applied. */
@@ -241,7 +276,39 @@ export class QueueShare {
     this.isFair = queue.isFair;
   }
 
+  group(priority: number): FlowGroup {
+    return (this.groups[priority] ??= { lanes: [], wasResumedLast: false, extraKind: 0, extraSinceMs: 0, proposedTurns: new Map() });
+  }
+
   get isOpen(): boolean {
     return this.open.some((count) => count > 0);
+  }
+}
+
+/** A family's queues at one gate. Like `Waiters`, it has a copy of its share's counters, which is updated when it comes first. */
+type FamilyWaiters = PassOrder & { readonly share: FamilyShare; readonly queues: Heap<Waiters> };
+
+/** A queue's flows at one gate, by the lane that they return to. */
+export type Waiters = PassOrder & {
+  readonly gate: Gate;
+  readonly share: QueueShare;
+  readonly family: FamilyWaiters;
+  readonly lanes: Map<Heap<Flow>, Heap<Flow>>;
+};
+
+/** The flows that lack the same thing (gates.ts). */
+export class Gate {
+  readonly cause: unknown;
+  readonly rotation: Rotation<Gate>;
+  readonly families = new Map<FamilyShare, FamilyWaiters>();
+  readonly order = new Heap<FamilyWaiters>(hasEarlierPass);
+  shutInPlan = 0;
+  opensAtMs = 0;
+  /** The index among the gates that wait for a rate. */
+  at = -1;
+
+  constructor(cause: unknown, rotation: Rotation<Gate>) {
+    this.cause = cause;
+    this.rotation = rotation;
   }
 }

@@ -7,25 +7,23 @@
 // (P3) All memory here is the leader's: made at election, dropped at step-down.
 // (P4) Who is next is told by lines and shares (lines.ts, shares.ts). What was proposed to be queued, since no slot at all was free, stands
 //      nowhere until it is applied: no due time of its queue and priority that is behind it starts before.
-// (P5) What many wait for in vain is asked for once in a plan, however many they are: none starves behind them, and waiting costs nothing.
+// (P5) What many wait for in vain is asked for once in a plan, however many they are: none starves behind them (gates.ts).
 // (P6) Whether a due time was missed is judged by the moment from which on somebody has looked after due times without a break: what waited
 //      since then waited for a slot or its turn, which is no misfire (H9), and may wait in the wheel for as long as it takes. To queue it
 //      before it counted as missed took three quarters of the throughput of a cluster that had more to do than it could.
 // (P7) When there is no slot left a plan is over. What needs none, since it was missed or is to be queued, is asked for all the time, but
 //      not in each plan: with a thousand queues that wait, most of the leader's time would go there.
 
-import { isFull, isOnHold, ratesOpenAtMs, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
+import { isFull, isOnHold, runsMost, sharedObstacle, awaitsReplaced, runAhead } from "../jobs/apply/admission.ts";
 import type { Obstacle } from "../jobs/apply/admission.ts";
 import { ResultCursor } from "../jobs/items.ts";
-import { hasOwnControls, isBounded, pauseOf, type ShardClass } from "../jobs/tables/classes.ts";
-import { liveState } from "../jobs/tables/livetable.ts";
+import { pauseOf, relaxQueue } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { lane } from "../jobs/state.ts";
 import type { State } from "../jobs/state.ts";
 import { countedAttempts } from "../jobs/steps.ts";
 import { spareSlotsInUse } from "../jobs/spare-slots.ts";
 import { isSuspect } from "../jobs/suspects.ts";
-import { isUnsure } from "../jobs/unsure.ts";
 import type { Waits } from "../jobs/views.ts";
 import { sparseColumn } from "../base/sparse.ts";
 import { limits } from "../limits.ts";
@@ -35,9 +33,9 @@ import { Intake } from "./intake.ts";
 import type { DueLists } from "./intake.ts";
 import { KeyOrder } from "./key-order.ts";
 import { Lines } from "./lines.ts";
-import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
-import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
-import { NodeBreaks, waitsForNode } from "./node-breaks.ts";
+import type { Flow, RunLine } from "./line.ts";
+import { staysDue } from "./misfire.ts";
+import { NodeBreaks } from "./node-breaks.ts";
 import type { Planned } from "./planned.ts";
 import { Pools } from "./pools.ts";
 import { Reserved } from "./reserved.ts";
@@ -49,8 +47,11 @@ import { SkipAwareWriter } from "./skips.ts";
 import { takeSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
 import { Targets } from "./targets.ts";
-import { servedOnNodeSince } from "../jobs/everynode.ts";
 import { planLimits } from "../limits/planning.ts";
+import { fitnessLimits } from "../limits/fitness.ts";
+import type { Gates } from "./gates.ts";
+import { holdForNode, holdForQueue, holdForRoom } from "./holds.ts";
+import { DueJobs } from "./due-jobs.ts";
 
 export type { DueLists, Planned };
 
@@ -60,10 +61,8 @@ const STARTS_OF_DRAIN = 256;
 export class Planner {
   private readonly state: State;
   private readonly due: DueLists;
-  private readonly book: ScheduleBook;
+  private readonly dueJobs: DueJobs;
   private readonly usable: (session: number) => boolean;
-  /** (P6) On the clock of the entries; Infinity: all is judged by now. */
-  private readonly lookedAfterSinceMs: (withinMs: number) => number;
   private readonly lines: Lines;
   private readonly order: KeyOrder;
   private readonly suspects: Suspects;
@@ -87,8 +86,9 @@ export class Planner {
   /** Whether the lines lack some runs that could start. Until they have them, a fair queue can't tell whose turn it is (H36). */
   isReading = false;
   private nowMs = 0;
-  /** When the first of the queues' rates that held a run back in the last plan allows a start. */
-  queueOpensAtMs = Number.POSITIVE_INFINITY;
+  /** Whether the last plan used up its scans. */
+  private isCutShort = false;
+  private readonly gates: Gates;
   /** When a plan last started many, and whether that was a moment ago. */
   private drainedAtMs = Number.NEGATIVE_INFINITY;
   private isDraining = false;
@@ -115,19 +115,27 @@ export class Planner {
   ) {
     this.state = state;
     this.due = due;
-    this.book = book;
     this.writer = new SkipAwareWriter(state, book);
     this.usable = usable;
     this.targets = new Targets(state, usable, electedAtMs);
-    this.lookedAfterSinceMs = servedSinceMs;
     this.nodeBreaks = new NodeBreaks(state, this.pools);
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
     this.order = new KeyOrder(state, lines, this.pools);
+    this.gates = lines.shares.gates;
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
-    this.claims = new Claims(state, heads, this.pools, this.reserved);
+    this.claims = new Claims(state, { ...heads, wake: (flow) => this.gates.wake(flow) }, this.pools, this.reserved);
     const items = { due, isProposed: this.isProposed.bind(this), note: this.note.bind(this) };
     this.deadlines = new Deadlines(state, items, electedAtMs, random);
+    this.dueJobs = new DueJobs(state, book, this.writer, {
+      pools: this.pools, targets: this.targets, claims: this.claims, nodeBreaks: this.nodeBreaks, usable, note: items.note,
+      lookedAfterSinceMs: servedSinceMs,
+      isDraining: () => this.isDraining,
+      waitsForOwn: (line) => this.waitsForOwn(line),
+      place: (line) => this.place(line),
+      park: (line) => this.park(line),
+      queued: (flow) => this.toQueue.push(flow),
+    });
     this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
     this.intake = new Intake(due, (item) => (this.isProposed(item) ? this.order.readAgain(item) : lines.enter(item)));
@@ -144,7 +152,7 @@ export class Planner {
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);
     const hasOpenedAll = this.lines.begin((this.nowMs = nowMs));
-    this.lookAgain(monotonicMs);
+    this.lines.shares.begin(nowMs, this.lookAgain(monotonicMs) ? limits.parkedLooksMax : 0);
     const read = this.intake.read(budget);
     this.isReading = !hasOpenedAll || !this.intake.isComplete;
     // Few start while a flood is read, so that the processors are free for that.
@@ -163,6 +171,15 @@ export class Planner {
     return waitsIn(this.state, this.lines, nowMs, onNoNode, onSlotWait);
   }
 
+  /** Whether a budget ended the last plan, so that the next may find more to do at once. */
+  get isBehind(): boolean {
+    return this.isReading || this.isCutShort || this.gates.isBehind;
+  }
+
+  get queueOpensAtMs(): number {
+    return this.gates.opensAtMs;
+  }
+
   /** When the rate of a waiting key next allows a start. */
   get keyOpensAtMs(): number {
     return this.lines.opensAtMs;
@@ -179,6 +196,7 @@ export class Planner {
     const { items, seen, sessions, freed, lines, queueing, ended } = planned;
     for (const [i, line] of lines.entries()) this.reserved.start(sessions[i] as number, line, -1);
     for (const line of lines) this.lines.settled(line);
+    for (const { shared } of lines) relaxQueue(shared);
     for (const session of freed) this.reserved.slot(session, 1);
     for (const { share, priority } of queueing) share.queueing[priority] = (share.queueing[priority] as number) - 1;
     for (let i = items.length - 1; i >= 0; i--) this.backInLine(items[i] as number, seen[i] as number);
@@ -236,12 +254,13 @@ export class Planner {
     return writer.count - before;
   }
 
-  private lookAgain(monotonicMs: number): void {
-    if (monotonicMs - this.lookedAgainAtMs < limits.rereadMs) return;
+  private lookAgain(monotonicMs: number): boolean {
+    if (monotonicMs - this.lookedAgainAtMs < limits.rereadMs) return false;
     this.lookedAgainAtMs = monotonicMs;
     this.asksAll = true;
     if (!this.isParking) this.lines.lookAgain();
     this.deadlines.lookAgain();
+    return true;
   }
 
   private unchanged(item: number, seen: number): boolean {
@@ -282,18 +301,15 @@ export class Planner {
   }
 
   private serve(nowMs: number, budget: number): void {
-    const { shares } = this.lines;
-    shares.begin();
     let left = budget;
-    this.isOut = false;
-    this.isParking = false;
-    this.queueOpensAtMs = Number.POSITIVE_INFINITY;
+    this.isOut = this.isParking = this.isCutShort = false;
     const { asksAll } = this;
     this.asksAll = false;
     for (let looks = 0; left > 0 && looks < planLimits.scans; looks++) {
       const line = this.lines.next();
       if (line === undefined) return;
       const used = this.planHead(line, line.flow, nowMs);
+      this.gates.passOn(line.flow);
       left -= used;
       this.isOut ||= used === 0 && this.pools.free <= 0;
       if (this.isOut && !asksAll) return;
@@ -301,6 +317,8 @@ export class Planner {
       this.asksAll ||= asksAll && (left <= 0 || (this.isOut && used > 0));
     }
     this.isParking = budget > 0 && left === budget;
+    this.isCutShort = left > 0;
+    this.asksAll ||= asksAll;
   }
 
   /** Returns how many items were written for the first one of a line: 0 when it has to wait, or stands there no longer. */
@@ -311,14 +329,15 @@ export class Planner {
       lines.shift(line);
       return 0;
     }
-    if ((this.state.memory.dueAtMs[item] as number) > nowMs || this.lines.lacksRoom(line) || (from.share.isFair && this.isReading)) {
-      return this.closeFlow(from);
-    }
+    if ((this.state.memory.dueAtMs[item] as number) > nowMs) this.gates.hold(from, from);
+    else if (lines.lacksRoom(line)) holdForRoom(this.gates, line);
+    else if (from.share.isFair && this.isReading) this.gates.hold(from, "reading", true);
+    if (from.waiters !== undefined) return 0;
     this.sinceMs = lines.waitingSinceMs(item);
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;
     const slot = this.state.liveOfItem(item);
-    if (slot === 0 && this.nodeBreaks.holdsBack(item)) return this.closeFlow(from);
+    if (slot === 0 && this.nodeBreaks.holdsBack(item)) return this.holdForNode(line);
     if (this.targets.consider(line, item, this.writer)) {
       this.note(item, this.state.memory.dueAtMs[item] as number);
       lines.shift(line);
@@ -328,17 +347,17 @@ export class Planner {
     const isOrdered = line.key !== undefined && lines.keepsOrder(item) && !this.waitsForOwn(line);
     if (isOrdered && this.pools.mayPlace(line.needs) && this.order.holdsBack(line, this.isReading, nowMs)) return 0;
     const [taken, { free }] = [this.taken.length, this.pools];
-    const used = slot === 0 ? this.planJob(line, item, nowMs) : this.planReady(line, item, slot);
+    const used = slot === 0 ? this.dueJobs.planJob(line, item, nowMs) : this.planReady(line, item, slot);
     if (used > 0) {
       if (isOrdered && this.taken.length === taken) this.order.proposed(item);
       lines.shift(line);
       // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
-      const isQueued = this.taken.length === taken && this.isToQueue(line, limits.queueAfterMs);
+      const isQueued = this.taken.length === taken && this.dueJobs.isToQueue(line, limits.queueAfterMs);
       const isHopeless = isQueued && this.pools.suited(line.needs).length === 0;
       const tookSpareSlot = this.taken.length > taken && this.pools.free === free;
       if (!isHopeless && !tookSpareSlot) lines.shares.started(from, this.sinceMs);
     } else if (lines.head(line) === item) {
-      lines.shares.closeFlow(from);
+      this.holdForNode(line);
       if (from.share.isFair) from.share.limitedAtMs = nowMs;
       if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
     }
@@ -354,14 +373,11 @@ export class Planner {
     if (this.state.settings.halt === undefined && pauseOf(line.shared) === undefined && this.waitsForOwn(line)) return false;
     (barrier === "key" || barrier === "key_rate" ? from : from.share).limitedAtMs = nowMs;
     if (barrier === "rate" || barrier === "key_rate") (barrier === "rate" ? from.share : from).throttledAtMs = nowMs;
-    if (barrier === "rate") this.queueOpensAtMs = Math.min(this.queueOpensAtMs, ratesOpenAtMs(line.shared, from.share.inFlight, nowMs));
     if (barrier === "key") {
       this.claims.lacks(line, "key");
       this.lines.parkKey(line);
     } else if (barrier === "key_rate") this.lines.throttle(line);
-    // What its owner has set doesn't hold back the jobs of other namespaces in the queue.
-    else if (obstacle === undefined || hasOwnControls(line.shared)) this.lines.shares.closeFlow(from);
-    else this.lines.shares.close(from.share);
+    else holdForQueue(this.gates, line, obstacle, nowMs);
     return true;
   }
 
@@ -380,7 +396,7 @@ export class Planner {
     const { spec } = line.shared;
     if (isOnHold(state, item) || awaitsReplaced(state, item)) return true;
     if (!isFull(state, item, spec)) return false;
-    return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.servedSinceMs(line.shared, item);
+    return spec.overlap !== "skip" || (state.jobs.dueAtMs[item] as number) <= this.dueJobs.servedSinceMs(line.shared, item);
   }
 
   private headSinceMs(line: RunLine): number | undefined {
@@ -410,10 +426,23 @@ export class Planner {
     const { live } = this.state;
     if (!live.awaitsAttempt(slot) || this.waitsForOwn(line)) return this.park(line);
     const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line, this.isClaimed, slot);
+    if (session === 0 && line.needs.avoided !== undefined && this.hasWaitedInVain(line)) return this.waive(item, slot);
     if (session === 0) return this.targets.isHeldBack && this.lines.head(line) === item ? this.park(line) : 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);
     return 1;
+  }
+
+  /** The other nodes' handlers may be waiting for this very run (H57g). */
+  private hasWaitedInVain({ flow, needs }: RunLine): boolean {
+    const waitMs = Math.max(fitnessLimits.otherNodeWaitMs, needs.timeoutMs + limits.overrunGraceMs);
+    return this.nowMs - Math.max(this.sinceMs, flow.startedAtMs) >= waitMs;
+  }
+
+  private waive(item: number, slot: number): 0 {
+    this.state.failedNodes.waive(slot);
+    this.lines.enter(item);
+    return 0;
   }
 
   /** One that other suspects keep from a free slot waits aside, so that it holds up nobody behind it. */
@@ -425,124 +454,14 @@ export class Planner {
     return session;
   }
 
-  private closeFlow(flow: Flow): 0 {
-    this.lines.shares.closeFlow(flow);
+  private holdForNode(line: RunLine): 0 {
+    holdForNode(this.gates, this.pools, line, this.nowMs);
     return 0;
   }
 
   private park(line: RunLine): 0 {
     this.lines.park(line);
     return 0;
-  }
-
-  /** Returns how many items were written: 0 when the job must wait. */
-  private planJob(line: RunLine, job: number, nowMs: number): number {
-    const { state, book, writer } = this;
-    const { spec } = line.shared;
-    const dueMs = state.jobs.dueAtMs[job] as number;
-    if (staysDue(state, job)) return this.park(line);
-    if (isUnsure(state, job)) {
-      unsureItem(state, book, writer, job, dueMs);
-      this.note(job, dueMs);
-      return 1;
-    }
-    if (writer.isSkipped(job, dueMs)) {
-      writer.skip(job, dueMs);
-      this.note(job, dueMs);
-      return 1;
-    }
-    if (spec.everyNode && waitsForNode(state, job, this.usable)) return this.park(line);
-    const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared, job));
-    const isCaughtUp = dueMs <= judgedAtMs;
-    if (this.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
-    // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
-    if (this.pools.free > 0 && line.flow.isBehindQueueing) return 0;
-    let written = 0;
-    if (isMisfire(state, job, dueMs, judgedAtMs, spec)) {
-      if (line.flow.share.isFair && spec.misfire.policy !== "skip" && !this.pools.hasRoomFor(line.needs)) return 0;
-      const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, this.placeOrQueue(line), isCaughtUp);
-      written = misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
-    } else written = this.planDue(line, job, dueMs, nowMs, isCaughtUp);
-    if (written > 0) this.note(job, dueMs);
-    return written;
-  }
-
-  /**
-   * The job is full. Where it says so, its oldest execution is asked to stop, once, if a due time came since it started. Who waits
-   * longer for a slot than for its next due time would never run else.
-   */
-  private waitForJob(line: RunLine, job: number, dueMs: number, stops: boolean, nowMs: number): number {
-    const { jobs, live } = this.state;
-    let oldest = jobs.liveHead[job] as number;
-    while (stops && live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
-    const startedAtMs = live.startedAtMs[oldest] as number;
-    if (live.isReplaced(oldest) || isOnHold(this.state, job)) return this.park(line);
-    const isOvertaken = stops && startedAtMs !== 0 && this.book.missed(job, dueMs, nowMs).lastMs > startedAtMs;
-    if (!isOvertaken || live.state[oldest] === liveState.cancelling) return this.park(line);
-    this.writer.yield(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs);
-    this.note(job, dueMs);
-    return 1;
-  }
-
-  private planDue(line: RunLine, job: number, dueMs: number, nowMs: number, isCaughtUp: boolean): number {
-    const { state, book } = this;
-    const { overlap } = line.shared.spec;
-    const session = this.place(line);
-    const isFullSkip = overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
-    const mayWait = session === 0 && !isFullSkip && !this.targets.isHeldBack;
-    if (mayWait && (!this.isToQueue(line, nowMs - dueMs) || this.claims.isOvertaken(line))) return 0;
-    if (session === 0 && !isFullSkip) this.countQueueing(line);
-    const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
-    const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;
-    if (passed === undefined || passed.count === 1) {
-      this.fire(line, job, dueMs, book.next(job, dueMs), session, isCaughtUp);
-      return isCaughtUp || !hasWaitedForLimit(line, dueMs) ? 1 : 1 + skipOverlapping(state, book, this.writer, job, dueMs, nowMs);
-    }
-    const { jobs } = state;
-    const { count, lastMs, beforeLastMs } = passed;
-    this.writer.passed(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs, beforeLastMs, count - 1, lastMs);
-    this.fire(line, job, lastMs, book.next(job, lastMs), session, isCaughtUp);
-    return 2;
-  }
-
-  /**
-   * Without a slot a due time waits in the wheel, which costs nothing: a burst of a million is not a million rows. The first of them become
-   * queued executions after a while, to be seen. Not while slots come free by the hundred: that would only cost time and their order.
-   * Nor in a fair queue, where a key whose run is on its way to be queued would miss its turn.
-   */
-  private isToQueue({ flow }: RunLine, lateMs: number): boolean {
-    if (flow.share.isFair || (this.isDraining && this.pools.free <= 0)) return false;
-    return lateMs >= limits.queueAfterMs && (this.state.live.counts[liveState.queued] as number) < limits.queuedEarlyMax;
-  }
-
-  private placeOrQueue(line: RunLine): number {
-    const session = this.place(line);
-    if (session === 0) this.countQueueing(line);
-    return session;
-  }
-
-  /** (P4) Who waits for other nodes than there are holds nobody up. */
-  private countQueueing(line: RunLine): void {
-    if (this.pools.free > 0) return;
-    const of = line.flow;
-    of.share.queueing[of.priority] = (of.share.queueing[of.priority] as number) + 1;
-    this.toQueue.push(of);
-  }
-
-  /** What is caught up waits for its turn; what is due now is skipped where the job says so. */
-  private fire({ shared }: RunLine, job: number, dueMs: number, nextMs: number, session: number, isCaughtUp: boolean): void {
-    const { jobs } = this.state;
-    const generation = jobs.generation[job] as number;
-    const revision = jobs.revision[job] as number;
-    if (isCaughtUp && isBounded(shared)) this.writer.turn(job, generation, revision, dueMs, nextMs, session);
-    else this.writer.due(job, generation, revision, dueMs, nextMs, session);
-  }
-
-  /** Who paused a queue, or all of them, looked after none of its due times. */
-  private servedSinceMs(shared: ShardClass, job: number): number {
-    const { spec } = shared;
-    const sinceMs = servedSince(this.state, shared, this.lookedAfterSinceMs(spec.misfire.withinMs));
-    return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : Math.max(sinceMs, this.nodeBreaks.servedSinceMs(spec));
   }
 
   private isProposed(item: number): boolean {

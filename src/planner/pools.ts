@@ -7,12 +7,13 @@
 //      go idle. These workers are sorted on demand, at most once per plan.
 // (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
 // (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H57).
+// (O7) Nor is one that has failed a run eligible for its last attempt, unless no other is (H57g).
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import type { NodeOffer, NodeRow } from "../jobs/tables/nodes.ts";
 import type { StartNew } from "../jobs/commandtypes.ts";
-import type { RunLine } from "./line.ts";
+import type { LineNeeds, RunLine } from "./line.ts";
 import type { Reserved } from "./reserved.ts";
 import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 import { limits } from "../limits.ts";
@@ -163,6 +164,12 @@ export class Pools {
     return suited;
   }
 
+  /** Returns the same object for all runs that wait for the same nodes, until the sessions change. */
+  awaitedBy(needs: ClassSpec): object {
+    const suited = this.suited(needs);
+    return suited.length === 0 ? this.sessions : suited;
+  }
+
   hasRoomFor(needs: ClassSpec): boolean {
     return this.suited(needs).some((node) => this.reserved.shortage(node, needs) === 0);
   }
@@ -188,7 +195,7 @@ export class Pools {
       return found === undefined ? 0 : this.given(found, line);
     };
     const takeTrusted = (): number => this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
-    if (!canFail) return takeTrusted() || takeShunned("last_resort");
+    if (!canFail) return takeTrusted() || (line.needs.avoided === undefined ? takeShunned("last_resort") : 0);
     return takeShunned("trial") || takeTrusted() || takeShunned("overflow");
   }
 
@@ -290,7 +297,7 @@ export class Pools {
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }
 
-  private fitting(needs: ClassSpec): Candidates {
+  private fitting(needs: LineNeeds): Candidates {
     const known = this.byNeeds.get(needs);
     if (known !== undefined) return known;
     const named = this.named(needs);
@@ -298,10 +305,12 @@ export class Pools {
     const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id));
     const eligible = (): readonly NodeRow[] => named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
     const shunned = this.fitness?.shunned(needs, () => largeEnough(eligible(), needs)) ?? [];
-    const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}`;
+    const trusted = (): NodeRow[] => eligible().filter((node) => !shunned.includes(node));
+    const avoided = needs.avoided === undefined ? [] : avoidable(trusted(), needs);
+    const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}, ${numbersOf(avoided)}`;
     let fitting = this.byPools.get(name);
     if (fitting === undefined) {
-      const all = eligible().filter((node) => !shunned.includes(node));
+      const all = trusted().filter((node) => !avoided.includes(node));
       const tierOf = (node: NodeRow): string => (this.isSick(node) ? "sick" : leavesIdle(node) ? "leaving" : "sessions");
       const { sessions = [], leaving = [], sick = [] } = Object.groupBy(all, tierOf);
       // Vary the starting point, or the first session would get extra work every time sessions come and go.
@@ -325,6 +334,12 @@ export class Pools {
     this.byNeeds.set(needs, fitting);
     return fitting;
   }
+}
+
+/** The nodes to avoid, provided that another can take the run (O7). */
+function avoidable(nodes: readonly NodeRow[], needs: LineNeeds): readonly NodeRow[] {
+  const hasFailed = ({ number }: NodeRow): boolean => needs.avoided?.includes(number) === true;
+  return largeEnough(nodes, needs).every(hasFailed) ? [] : nodes.filter(hasFailed);
 }
 
 function numbersOf(nodes: readonly NodeRow[]): string {

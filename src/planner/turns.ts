@@ -55,5 +55,5 @@ export function earliestTurnsIn(lines: readonly WaitList[], canStart: (line: Lin
 }
 
 function proposedIn({ share, priority }: Flow): FlowGroup["proposedTurns"] {
-  return (share.groups[priority] as FlowGroup).proposedTurns;
+  return share.group(priority).proposedTurns;
 }

@@ -108,7 +108,7 @@ test("a trial that no run comes for doesn't keep new jobs from starting in their
   const leader = new Leader();
   const [a, b] = leader.sessions;
   times(5, () => leader.run([a], b));
-  leader.pass(fitnessLimits.firstResultsMs);
+  leader.pass(fitnessLimits.busyTypeMs);
   assert.deepEqual([leader.shunned(), leader.fitness.takesNewJobs(b)], ["a", true]);
   leader.run([], b);
   assert.equal(leader.fitness.takesNewJobs(b), false);
@@ -162,6 +162,20 @@ test("after ten failures, a node still gets what can afford to fail, and a minut
   assert.deepEqual([leader.shunned(), leader.shunned("ac"), leader.fitness.admits(a, plainClass, "overflow", 4)], ["a", "", true]);
   leader.pass(fitnessLimits.evidenceKeptMs);
   assert.equal(leader.shunned(), "");
+});
+
+test("a node that only runs the type, or completed it before the failures, is no witness", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  leader.run([b], b);
+  times(3, () => leader.run([], b));
+  leader.pass(1);
+  leader.machine.create("long", spec(once(leader.machine.clockMs)), leader.machine.clockMs);
+  leader.machine.fire("long", 0, leader.sessions[2]);
+  times(60, () => leader.run([a]));
+  assert.equal(leader.shunned(), "");
+  leader.run([], b);
+  assert.equal(leader.shunned(), "a");
 });
 
 test("the evidence is bounded", () => {

@@ -5,6 +5,8 @@ import { mutant, type Mutant } from "./mutant.ts";
 const plays = "test/planner/claims.test.ts";
 const cluster = "test/sim/crowd.test.ts";
 const file = "src/planner/claims.ts";
+const gates = "src/planner/gates.ts";
+const gated = "test/planner/gates.test.ts";
 const planner = "src/planner/planner.ts";
 
 export const claims: readonly Mutant[] = [
@@ -13,10 +15,10 @@ export const claims: readonly Mutant[] = [
     find: "open === 0 && !hasWaited",
     put: "open === 0",
   }),
-  mutant("H17e", "queued executions always go before due jobs", plays, {
+  mutant("H17e", "triggered runs always go before due jobs", plays, {
     file: "src/planner/shares.ts",
-    find: "isReady ? sinceMs : 0",
-    put: "0",
+    find: "[laneKind, sinceMs]",
+    put: "[laneKind, 0]",
   }),
   mutant("H17e", "the next job of a chain takes the slot that others wait for", plays, {
     file: planner,
@@ -27,6 +29,20 @@ export const claims: readonly Mutant[] = [
     file: planner,
     find: "pauseOf(line.shared) === undefined && this.waitsForOwn(line)",
     put: "false",
+  }),
+  mutant("H17h", "each plan looks at every waiting queue", gated, { file: gates, find: "fewHeld : polls", put: "fewHeld : Infinity" }),
+  mutant("H17h", "a queue's change doesn't open its gate", gated, { file: gates, find: "queue.awaitedBy = this.relaxed;", put: "" }),
+  mutant("H17h", "a queue's rate doesn't open its gate", gated, { file: gates, find: "this.timers.place(gate);", put: "" }),
+  mutant("H17e", "new queues starve a busy one", gated, { file: "src/planner/shares.ts", find: "_LAG = 1 / 2", put: "_LAG = 0" }),
+  mutant("H17i", "a retry waits behind the runs that were queued", gated, {
+    file: "src/planner/line-index.ts",
+    find: "live.attempt[slot] !== 0 || ",
+    put: "",
+  }),
+  mutant("H17i", "a woken job waits behind the backlog", gated, {
+    file: "src/jobs/apply/wake.ts",
+    find: "state.endedDelays.set(job, atMs);",
+    put: "",
   }),
   mutant("H17f", "nobody claims a key", cluster, { file: planner, find: '      this.claims.lacks(line, "key");\n', put: "" }),
   mutant("H17f", "nobody claims a node", cluster, { file: planner, find: 'this.claims.lacks(line, "node");', put: ";" }),

@@ -27,7 +27,7 @@ export const everyNode: readonly Mutant[] = [
     file: "src/planner/planner.ts", find: "slot === 0 && this.nodeBreaks.holdsBack(item)", put: "false",
   }),
   mutant("H26c", "runs pile up for a node that is down", plays, {
-    file: "src/planner/planner.ts", find: "spec.everyNode && waitsForNode(state, job, this.usable)", put: "false",
+    file: "src/planner/due-jobs.ts", find: "spec.everyNode && waitsForNode(state, job, this.planner.usable)", put: "false",
   }),
   mutant("H26c", "a node that is back runs all that it missed", plays, editCopy("{ backAtMs: clockMs }", "{ backAtMs: 0 }")),
   mutant("H26d", "a copy is deleted although its node is back", plays, editCopy("!== each.session) continue;", "< 0) continue;")),

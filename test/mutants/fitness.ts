@@ -54,8 +54,18 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57e", "a last attempt waits for a full node, however long", plays, {
     file: "src/planner/pools.ts",
-    find: ' || takeShunned("last_resort");',
-    put: ";",
+    find: ' ? takeShunned("last_resort") : 0',
+    put: " ? 0 : 0",
+  }),
+  mutant("H57g", "a last attempt goes to the node that failed the run", "test/planner/last-attempts.test.ts", {
+    file: "src/planner/pools.ts",
+    find: "? [] : nodes.filter(hasFailed)",
+    put: "? [] : []",
+  }),
+  mutant("H57g", "a restart forgets where a run has failed", "test/planner/last-attempts.test.ts", {
+    file: "src/jobs/state.ts",
+    find: ', "failedNodes"',
+    put: "",
   }),
   mutant("H57e", "a suspect is never a last resort", unit, {
     file: "src/dispatch/fitness.ts",

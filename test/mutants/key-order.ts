@@ -56,6 +56,6 @@ export const keyOrder: readonly Mutant[] = [
     file: "src/planner/tickets.ts", find: "this.holders[place] === this.holderOf(item)", put: "true",
   }),
   mutant("H9d", "a schedule replays the times that passed while it waited for a limit", "test/library/key-order.test.ts", {
-    file: "src/planner/planner.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
+    file: "src/planner/due-jobs.ts", find: "!hasWaitedForLimit(line, dueMs)", put: "true",
   }),
 ];

@@ -251,13 +251,13 @@ export const leading: readonly Mutant[] = [
     put: "return firstDue(withDays(state, spec.schedule), nowMs, idHash);",
   }),
   mutant("H9a", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
-    file: "src/planner/planner.ts",
+    file: "src/planner/due-jobs.ts",
     find: "    if (session === 0 && !isFullSkip) this.countQueueing(line);\n",
     put: "",
   }),
   mutant("H9a", "a run is queued although a slot is free, and loses its place", "test/planner/burst.test.ts", {
-    file: "src/planner/planner.ts",
-    find: "this.pools.free > 0 && line.flow.isBehindQueueing",
+    file: "src/planner/due-jobs.ts",
+    find: "this.planner.pools.free > 0 && line.flow.isBehindQueueing",
     put: "false",
   }),
   mutant("H8d", "a late acknowledgement from an old process restores a member's vote", "test/raft/membership.test.ts", {
@@ -311,7 +311,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H9a", "a long wait for a slot counts as missed", "test/planner/burst.test.ts", {
-    file: "src/planner/planner.ts",
+    file: "src/planner/due-jobs.ts",
     find: "Math.min(nowMs, this.servedSinceMs(line.shared, job))",
     put: "nowMs",
   }),

@@ -78,11 +78,7 @@ export const lifeCycle: readonly Mutant[] = [
     find: "streak.reportedIn === undefined &&",
     put: "",
   }),
-  mutant("H28l", "a restart forgets a job's failures", failing, {
-    file: "src/jobs/state.ts",
-    find: "this.streaks.restore(number(key), value)",
-    put: "undefined",
-  }),
+  mutant("H28l", "a restart forgets a job's failures", failing, { file: "src/jobs/state.ts", find: '"streaks", ', put: "" }),
   mutant("H28l", "a set ends a job's isolation", failing, {
     file: "src/jobs/apply/executions.ts",
     find: "!isSuspect(state, slot) &&",

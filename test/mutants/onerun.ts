@@ -30,7 +30,7 @@ export const oneRun: readonly Mutant[] = [
     file: "src/cluster/answers/duetimes.ts", find: "record.ending === SKIPPED && ", put: "false && ",
   }),
   mutant("H27c", "a restart forgets skips", skips, {
-    file: "src/jobs/state.ts", find: "this.skips.restore(number(key), value)", put: "void [key, value]",
+    file: "src/jobs/state.ts", find: '"skips", ', put: "",
   }),
   mutant("H27c", "the next job with that number inherits skips", skips, { file: executions, find: "  state.skips.drop(job);\n", put: "" }),
   mutant("H27d", "a skipped or missed run ends an interval from the end", afterEnd, {

@@ -68,7 +68,7 @@ export const restoring: readonly Mutant[] = [
     put: "job > 0",
   }),
   mutant("H15", "misfire policies apply to the window of a restore", plannerRestored, {
-    file: "src/planner/planner.ts",
+    file: "src/planner/due-jobs.ts",
     find: "if (isUnsure(state, job)) {",
     put: "if (isUnsure(state, job) && nowMs < 0) {",
   }),

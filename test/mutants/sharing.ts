@@ -26,7 +26,7 @@ export const limiting: readonly Mutant[] = [
     put: "",
   }),
   mutant("H17c", "catch-up runs cause each other to be skipped", sharing, {
-    file: "src/planner/planner.ts",
+    file: "src/planner/due-jobs.ts",
     find: "if (isCaughtUp && isBounded(shared)) this.writer.turn(",
     put: "if (isCaughtUp && isBounded(shared) && nextMs < 0) this.writer.turn(",
   }),
@@ -45,10 +45,10 @@ export const limiting: readonly Mutant[] = [
     find: "  state.settings.nodeAdded(id);\n",
     put: "",
   }),
-  mutant("H17e", "idling earns extra starts", sharing, {
+  mutant("H17e", "a start costs its namespace no turn", sharing, {
     file: "src/planner/shares.ts",
-    find: "parent.pass = Math.max(parent.pass, this.front);",
-    put: "parent.pass = Math.min(parent.pass, this.front);",
+    find: "this.moveBack(parent, this.front + 1 / parent.family.weight, this.busy);",
+    put: "this.moveBack(parent, parent.pass + 1e-9, this.busy);",
   }),
   mutant("H17e", "an execution's end doesn't wake runs that wait for its key", sharing, {
     file: "src/jobs/tables/concurrency-keys.ts",
@@ -61,7 +61,7 @@ export const limiting: readonly Mutant[] = [
     put: "share.front = share.passes[priority] as number;",
   }),
   mutant("H17e", "each new run replaces one that hasn't begun", sharing, {
-    file: "src/planner/planner.ts",
+    file: "src/planner/due-jobs.ts",
     find: "const isOvertaken = stops && startedAtMs !== 0 && ",
     put: "const isOvertaken = stops && ",
   }),

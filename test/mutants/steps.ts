@@ -143,7 +143,7 @@ export const steps: readonly Mutant[] = [
     file: counts, find: " + steps.total.waiting", put: "",
   }),
   mutant("H30h", "sleepers that wake together go before all other jobs", planner, {
-    file: "src/planner/shares.ts", find: "group.wasResumedLast = hasSteps;", put: "",
+    file: "src/planner/shares.ts", find: "(wasResumedLast ? (other ?? resumed) : (resumed ?? other))", put: "(resumed ?? other)",
   }),
   mutant("H30h", "one namespace's sleepers go before all others", planner, {
     file: "src/planner/shares.ts", find: "flow.turn = ++this.turns;", put: "",

@@ -42,10 +42,10 @@ export const targets: readonly Mutant[] = [
     file: "src/jobs/apply/startnew.ts", find: "spec.targetWaitMs !== undefined || ", put: "",
   }),
   mutant("H59b", "a due job blocks its line until it is queued", waitTests, {
-    file: "src/planner/planner.ts", find: " && !this.targets.isHeldBack;", put: ";",
+    file: "src/planner/due-jobs.ts", find: " && !this.planner.targets.isHeldBack;", put: ";",
   }),
   mutant("H59c", "a restart forgets which runs are parked", waitTests, {
-    file: "src/jobs/state.ts", find: "this.targetWaits.restore(number(key), value)", put: "void [key, value]",
+    file: "src/jobs/state.ts", find: '"targetWaits", ', put: "",
   }),
   mutant("H59c", "a run stays parked after a set changed its target", waitTests, {
     file: "src/jobs/apply/upsert.ts", find: "forgetTarget(state, kept);", put: "",

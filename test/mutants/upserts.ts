@@ -81,11 +81,7 @@ export const upserts: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H28i", "a retry ignores a hold", state, { file: "src/jobs/apply/admission.ts", find: "isOnHold(state, job) || ", put: "" }),
-  mutant("H28i", "a restart forgets holds", state, {
-    file: "src/jobs/state.ts",
-    find: "this.holds.restore(number(key), value)",
-    put: "key",
-  }),
+  mutant("H28i", "a restart forgets holds", state, { file: "src/jobs/state.ts", find: '"holds", ', put: "" }),
   mutant("H28i", "the sender sees only one page of rows", outbox, {
     file: "src/library/outbox-sender.ts",
     find: "unsure.length > 0",

@@ -451,7 +451,7 @@ test("H9: changing a job while the cluster is paused causes no more catch-up run
   change(play, { kind: "trigger", jobId: "a" });
   play.set(settingNames.halt, undefined);
   play.pass(SECOND);
-  assert.deepEqual([play.dueOf("a"), play.records], [[290, 299, 300], ["missed 0 x29"]]);
+  assert.deepEqual([play.dueOf("a"), play.records], [[299, 290, 300], ["missed 0 x29"]]);
 });
 
 test("H13: times from a wrong clock block nothing once it is set back", () => {
@@ -506,6 +506,6 @@ test("due order holds when the head of a line is rescheduled", () => {
   for (let i = 0; i < 3; i++) play.end(running(play));
   assert.deepEqual(
     play.started.map(({ jobId }) => jobId),
-    ["moved", "a0", "early"],
+    ["a0", "moved", "early"],
   );
 });

@@ -304,7 +304,7 @@ export class Leadership {
     if (!stuck) return Math.max(this.pace.nextMs(this.isNothingDue), this.refillMs);
     // A rate that was open at that look didn't help, so waking for it would only spin.
     const opensInMs = Math.min(this.keyOpensAtMs, this.planner.queueOpensAtMs) - this.lookedAtClockMs;
-    return this.nothingAtMs + (this.planner.isReading ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
+    return this.nothingAtMs + (this.planner.isBehind ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
   }
 
   /** Before that no entry leaves, unless many items come to wait for it. */

@@ -58,9 +58,9 @@ export function queueObstacle(queue: QueueRow, nowMs: number, taken = 0): "queue
   return queue.opensAtMs(taken, nowMs) > nowMs ? "rate" : undefined;
 }
 
-/** When the queue's rates, the operator's and the owner's, next allow a start. */
-export function ratesOpenAtMs({ queue, own }: ShardClass, taken: number, nowMs: number): number {
-  return Math.max(queue.opensAtMs(taken, nowMs), own?.opensAtMs(taken, nowMs) ?? 0);
+/** Which row is paused or at a limit, given that one is: the operator's, or the owner's. */
+export function blockingRow({ queue, own = queue }: ShardClass, nowMs: number, taken: number): QueueRow {
+  return queue.halt !== undefined || (own.halt === undefined && queueObstacle(queue, nowMs, taken) !== undefined) ? queue : own;
 }
 
 function exceedsRate({ keys, jobsMax }: State, shared: ShardClass, key: KeyId, nowMs: number, before: number): boolean {

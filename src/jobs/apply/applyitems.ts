@@ -31,6 +31,7 @@ import { applyParking, awaitTarget } from "./target-waits.ts";
 import { isAtMostOnce } from "../delivery.ts";
 import { UNREADABLE } from "../../base/notstarted.ts";
 import { keepPlace } from "./places-in-order.ts";
+import { noteFailedNode } from "./failed-nodes.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -262,6 +263,7 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   if (isRetried || state.live.isReplaced(slot)) countFailure(state, slot, error);
   if (isRetried) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
+    noteFailedNode(state, slot, countedAttempts(state, slot) + 1 >= state.classOfLive(slot).retry.maxAttempts);
     return retryExecution(state, slot, item.retryAtMs, error);
   }
   state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");

@@ -318,6 +318,7 @@ function freeSlot(state: State, slot: number, job: number): void {
   state.timers.disarm(state.itemOfLive(slot));
   state.unlinkLive(slot);
   state.targetWaits.drop(slot);
+  state.failedNodes.drop(slot);
   giveUpPlace(state, slot);
   live.bySequence.remove(slot);
   const version = live.version[slot] as number;

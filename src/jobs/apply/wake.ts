@@ -22,6 +22,7 @@ import { endTimers, setWaits } from "./waits.ts";
 import { isSameJob, redefine } from "./applychanges.ts";
 import { openLog } from "./steplife.ts";
 import { releaseHeld } from "../families/holds.ts";
+import { limits } from "../../limits.ts";
 
 const NAMED_MAX = 10;
 
@@ -172,5 +173,7 @@ function endDelay(state: State, job: number): void {
   const specJson = specBytes({ ...spec, schedule: { kind: "at", atMs } });
   const fields = { specJson, scheduleText: "", classText: classText(spec.class), oneShot: true, paused: false };
   redefine(state, job, { jobId: definition.jobId, nextDueMs: atMs, fields, runsMax: undefined }, true, definition);
+  if (state.endedDelays.size >= limits.endedDelaysMax) state.endedDelays.clear();
+  state.endedDelays.set(job, atMs);
   state.woken++;
 }

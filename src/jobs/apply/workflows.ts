@@ -27,6 +27,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { findChild } from "../families/relatives.ts";
 import { isAtMostOnce } from "../delivery.ts";
 import { currentSequence } from "./continued-runs.ts";
+import { noteFailedNode } from "./failed-nodes.ts";
 
 /** Makes the run of a job a workflow, as its handler begins its first step or sleep. */
 export function promote(state: State, slot: number, write: StepWrite): WorkflowNews {
@@ -230,6 +231,9 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   else if (live.attempt[slot] !== 1) cold.del(coldKeys.note(sequence));
   if (error !== undefined) state.events.attemptErrors.add(live.token[slot] as number, error);
   else if (!isDue) uncacheDefinition(state, live.job[slot] as number);
+  // Only the worker knows how many tries a step has, so any may be its last.
+  if (backoff === undefined) state.failedNodes.drop(slot);
+  else if (timed.some((wait) => hasJustFailed(wait, live.attempt[slot] as number))) noteFailedNode(state, slot, true);
   suspendExecution(
     state,
     slot,
@@ -238,6 +242,10 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
     timed.some(({ isCounted }) => isCounted),
   );
   wakeRested(state, state.ties.of(live.job[slot] as number).parent?.root);
+}
+
+function hasJustFailed({ kind, attempt, tries }: OpenWait, running: number): boolean {
+  return kind === "retry" && attempt === running && tries !== 0;
 }
 
 function textWithin(text: unknown, maxChars: number): string | undefined {

@@ -47,9 +47,9 @@ export function isBounded({ spec: { overlap }, isStrict }: ShardClass): boolean 
   return overlap !== "allow" || isStrict;
 }
 
-/** Whether the queue's owner has limited or paused it. */
-export function hasOwnControls({ own }: ShardClass): boolean {
-  return (own?.settings ?? own?.halt) !== undefined;
+export function relaxQueue({ queue, own }: ShardClass): void {
+  queue.relax();
+  own?.relax();
 }
 
 export function classFrom(text: string, groups: Groups): ShardClass {

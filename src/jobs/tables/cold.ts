@@ -143,10 +143,13 @@ export const coldKeys = {
   backfill: (number: number): string => `backfill/${hex(number, 12)}`,
   /** How many executions a schedule has made that may make only so many (runcounts.ts). */
   runCount: (job: number): string => `runs/${hex(job, 8)}`,
-  /** A live execution's wait for its target (target-waits.ts). */
+  /** The nodes on which a live execution has failed (failed-nodes.ts). */
+  failedNodes: "failedon/",
+  failedNodesOf: (slot: number): string => `failedon/${hex(slot, 8)}`,
   /** A run that keeps its place in its key's order (kept-places.ts). */
   keptPlaces: "order/",
   keptPlace: (slot: number): string => `order/${hex(slot, 8)}`,
+  /** A live execution's wait for its target (target-waits.ts). */
   targetWaits: "target/",
   targetWait: (slot: number): string => `target/${hex(slot, 8)}`,
   /** Failures in a row of a job whose runs were replaced (streaks.ts). */

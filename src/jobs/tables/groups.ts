@@ -45,6 +45,8 @@ export class QueueRow {
   freeAtMs = 0;
   classes = 0;
   isFair = false;
+  /** Set by the leader's planner while runs wait for this row's limits or pause. Not state. */
+  awaitedBy: Set<QueueRow> | undefined;
   private cachedId: KeyId | undefined;
   private readonly rules: RateRules;
 
@@ -75,10 +77,17 @@ export class QueueRow {
     return rate === undefined ? 0 : opensAtMs(rate, this.rules, this.freeAtMs, before, nowMs);
   }
 
+  /** Called when the queue may allow a start that it didn't before. */
+  relax(): void {
+    this.awaitedBy?.add(this);
+    this.awaitedBy = undefined;
+  }
+
   /** Called when the rate or the clock changes. Makes sure that the next run waits no longer than the current rate requires. */
   keepRate(nowMs: number): void {
     const rate = this.settings?.rate;
     if (rate !== undefined) this.freeAtMs = Math.min(this.freeAtMs, nowMs + spanMs(rate, this.rules, rate.burst + 1));
+    this.relax();
   }
 
   started(atMs: number): void {
@@ -203,6 +212,7 @@ export class Groups {
   set(name: string, settings: QueueSettings | undefined): void {
     const queue = this.queue(name);
     queue.settings = settings;
+    queue.relax();
     if (!isPrivateQueue(name)) queue.family.weight = settings?.weight ?? 1;
     this.followFairness(name.startsWith(OWN) ? name.slice(OWN.length) : name);
     if (settings?.rate === undefined) queue.freeAtMs = 0;
@@ -220,6 +230,7 @@ export class Groups {
   halt(name: string, halt: StoredHalt | undefined): void {
     const queue = this.queue(name);
     queue.halt = halt;
+    queue.relax();
     this.forget(queue);
   }
 

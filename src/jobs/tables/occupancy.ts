@@ -2,7 +2,7 @@
 // updated, the attempt moves to the new queue and key, but keeps the node resources that it reserved when it started.
 
 import type { ClassSpec } from "../../definition/spec.ts";
-import { isBounded, type ShardClass } from "./classes.ts";
+import { isBounded, relaxQueue, type ShardClass } from "./classes.ts";
 import type { ConcurrencyKeys } from "./concurrency-keys.ts";
 import type { JobTable } from "./jobtable.ts";
 import type { KeyId } from "./key-ids.ts";
@@ -16,6 +16,7 @@ export function countRunning({ jobs, keys }: Tables, job: number, shared: ShardC
   shared.runs.running += by;
   shared.queue.running += by;
   if (shared.own !== undefined) shared.own.running += by;
+  if (by < 0) relaxQueue(shared);
   const key = keys.of(job, shared);
   if (key !== undefined) keys.count(key, by);
   if (isBounded(shared)) jobs.running[job] = (jobs.running[job] as number) + by;
@@ -28,6 +29,7 @@ export function moveRunning({ jobs, keys }: Tables, job: number, running: number
   to.queue.running += running;
   if (from.own !== undefined) from.own.running -= running;
   if (to.own !== undefined) to.own.running += running;
+  relaxQueue(from);
   if (fromKey !== undefined) keys.count(fromKey, -running);
   if (toKey !== undefined) keys.count(toKey, running);
   jobs.running[job] = isBounded(to) ? running : 0;

@@ -1,0 +1,52 @@
+// The nodes on which a live run has failed, so that its last attempt can go to another (H57g). Apply decides nothing by them.
+
+import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { fitnessLimits } from "../../limits/fitness.ts";
+import { coldKeys, type ColdRows } from "./cold.ts";
+
+/** The nodes' numbers, latest last, and whether the next attempt may be the run's last. */
+type Failures = { readonly nodes: readonly number[]; readonly isLast: boolean };
+
+export class FailedNodes {
+  /** By live row. Each has a cold row. */
+  private readonly stored = new Map<number, Failures>();
+  /** Those from before state version 8. A restart forgets them, so they must never reach a cold row. */
+  private readonly unstored = new Map<number, Failures>();
+  /** The runs that this process has stopped waiting for as the leader. */
+  private readonly waived = new Set<number>();
+  private readonly cold: ColdRows;
+
+  constructor(cold: ColdRows) {
+    this.cold = cold;
+  }
+
+  /** The nodes that the run's next attempt should avoid, in order. */
+  avoidedBy(slot: number): readonly number[] | undefined {
+    if (this.stored.size + this.unstored.size === 0) return undefined;
+    const failures = this.stored.get(slot) ?? this.unstored.get(slot);
+    return failures?.isLast === true && !this.waived.has(slot) ? failures.nodes.toSorted((one, other) => one - other) : undefined;
+  }
+
+  waive(slot: number): void {
+    this.waived.add(slot);
+  }
+
+  add(slot: number, node: number, isLast: boolean, isStored: boolean): void {
+    const rows = isStored ? this.stored : this.unstored;
+    const before = rows.get(slot)?.nodes.filter((each) => each !== node) ?? [];
+    const failures = { nodes: [...before, node].slice(-fitnessLimits.failedNodesMax), isLast };
+    rows.set(slot, failures);
+    if (isStored) this.cold.put(coldKeys.failedNodesOf(slot), utf8Bytes(JSON.stringify(failures)));
+  }
+
+  restore(slot: number, value: Uint8Array): void {
+    this.stored.set(slot, JSON.parse(utf8Text(value)) as Failures);
+  }
+
+  drop(slot: number): void {
+    if (this.stored.size + this.unstored.size === 0) return;
+    this.waived.delete(slot);
+    this.unstored.delete(slot);
+    if (this.stored.delete(slot)) this.cold.del(coldKeys.failedNodesOf(slot));
+  }
+}

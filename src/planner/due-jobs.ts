@@ -1,0 +1,159 @@
+// Decides what a due job at the front of its line becomes: a start, a queued run, or a record of missed or skipped times. The labels are
+// those of planner.ts.
+
+import { isFull, isOnHold } from "../jobs/apply/admission.ts";
+import { servedOnNodeSince } from "../jobs/everynode.ts";
+import type { State } from "../jobs/state.ts";
+import { isBounded, type ShardClass } from "../jobs/tables/classes.ts";
+import { liveState } from "../jobs/tables/livetable.ts";
+import { isUnsure } from "../jobs/unsure.ts";
+import { limits } from "../limits.ts";
+import type { Claims } from "./claims.ts";
+import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
+import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
+import { waitsForNode, type NodeBreaks } from "./node-breaks.ts";
+import type { Pools } from "./pools.ts";
+import type { ScheduleBook } from "./schedulebook.ts";
+import type { SkipAwareWriter } from "./skips.ts";
+import type { Targets } from "./targets.ts";
+
+/** The parts of the planner that this uses. */
+type Planning = {
+  readonly pools: Pools;
+  readonly targets: Targets;
+  readonly claims: Claims;
+  readonly nodeBreaks: NodeBreaks;
+  readonly usable: (session: number) => boolean;
+  /** (P6) On the clock of the entries; Infinity: all is judged by now. */
+  lookedAfterSinceMs(withinMs: number): number;
+  isDraining(): boolean;
+  waitsForOwn(line: RunLine): boolean;
+  place(line: RunLine): number;
+  park(line: RunLine): 0;
+  note(item: number, seen: number): void;
+  queued(flow: Flow): void;
+};
+
+export class DueJobs {
+  private readonly state: State;
+  private readonly book: ScheduleBook;
+  private readonly writer: SkipAwareWriter;
+  private readonly planner: Planning;
+
+  constructor(state: State, book: ScheduleBook, writer: SkipAwareWriter, planner: Planning) {
+    this.state = state;
+    this.book = book;
+    this.writer = writer;
+    this.planner = planner;
+  }
+
+  /** Returns how many items were written: 0 when the job must wait. */
+  planJob(line: RunLine, job: number, nowMs: number): number {
+    const { state, book, writer } = this;
+    const { spec } = line.shared;
+    const dueMs = state.jobs.dueAtMs[job] as number;
+    if (staysDue(state, job)) return this.planner.park(line);
+    if (isUnsure(state, job)) {
+      unsureItem(state, book, writer, job, dueMs);
+      this.planner.note(job, dueMs);
+      return 1;
+    }
+    if (writer.isSkipped(job, dueMs)) {
+      writer.skip(job, dueMs);
+      this.planner.note(job, dueMs);
+      return 1;
+    }
+    if (spec.everyNode && waitsForNode(state, job, this.planner.usable)) return this.planner.park(line);
+    const judgedAtMs = Math.min(nowMs, this.servedSinceMs(line.shared, job));
+    const isCaughtUp = dueMs <= judgedAtMs;
+    if (this.planner.waitsForOwn(line)) return this.waitForJob(line, job, dueMs, spec.overlap === "cancel_running" && !isCaughtUp, nowMs);
+    // With slots free, it waits only for those ahead to be queued. If it were queued too, later runs would overtake it (P4).
+    if (this.planner.pools.free > 0 && line.flow.isBehindQueueing) return 0;
+    let written = 0;
+    if (isMisfire(state, job, dueMs, judgedAtMs, spec)) {
+      if (line.flow.share.isFair && spec.misfire.policy !== "skip" && !this.planner.pools.hasRoomFor(line.needs)) return 0;
+      const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, this.placeOrQueue(line), isCaughtUp);
+      written = misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
+    } else written = this.planDue(line, job, dueMs, nowMs, isCaughtUp);
+    if (written > 0) this.planner.note(job, dueMs);
+    return written;
+  }
+
+  /**
+   * The job is full. Where it says so, its oldest execution is asked to stop, once, if a due time came since it started. Who waits
+   * longer for a slot than for its next due time would never run else.
+   */
+  private waitForJob(line: RunLine, job: number, dueMs: number, stops: boolean, nowMs: number): number {
+    const { jobs, live } = this.state;
+    let oldest = jobs.liveHead[job] as number;
+    while (stops && live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
+    const startedAtMs = live.startedAtMs[oldest] as number;
+    if (live.isReplaced(oldest) || isOnHold(this.state, job)) return this.planner.park(line);
+    const isOvertaken = stops && startedAtMs !== 0 && this.book.missed(job, dueMs, nowMs).lastMs > startedAtMs;
+    if (!isOvertaken || live.state[oldest] === liveState.cancelling) return this.planner.park(line);
+    this.writer.yield(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs);
+    this.planner.note(job, dueMs);
+    return 1;
+  }
+
+  private planDue(line: RunLine, job: number, dueMs: number, nowMs: number, isCaughtUp: boolean): number {
+    const { state, book } = this;
+    const { overlap } = line.shared.spec;
+    const session = this.planner.place(line);
+    const isFullSkip = overlap === "skip" && !isCaughtUp && isFull(state, job, line.shared.spec);
+    const mayWait = session === 0 && !isFullSkip && !this.planner.targets.isHeldBack;
+    if (mayWait && (!this.isToQueue(line, nowMs - dueMs) || this.planner.claims.isOvertaken(line))) return 0;
+    if (session === 0 && !isFullSkip) this.countQueueing(line);
+    const isNewest = !isCaughtUp && (overlap === "queue" || overlap === "cancel_running");
+    const passed = isNewest ? book.missed(job, dueMs, nowMs) : undefined;
+    if (passed === undefined || passed.count === 1) {
+      this.fire(line, job, dueMs, book.next(job, dueMs), session, isCaughtUp);
+      return isCaughtUp || !hasWaitedForLimit(line, dueMs) ? 1 : 1 + skipOverlapping(state, book, this.writer, job, dueMs, nowMs);
+    }
+    const { jobs } = state;
+    const { count, lastMs, beforeLastMs } = passed;
+    this.writer.passed(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs, beforeLastMs, count - 1, lastMs);
+    this.fire(line, job, lastMs, book.next(job, lastMs), session, isCaughtUp);
+    return 2;
+  }
+
+  /**
+   * Without a slot a due time waits in the wheel, which costs nothing: a burst of a million is not a million rows. The first of them become
+   * queued executions after a while, to be seen. Not while slots come free by the hundred: that would only cost time and their order.
+   * Nor in a fair queue, where a key whose run is on its way to be queued would miss its turn.
+   */
+  isToQueue({ flow }: RunLine, lateMs: number): boolean {
+    if (flow.share.isFair || (this.planner.isDraining() && this.planner.pools.free <= 0)) return false;
+    return lateMs >= limits.queueAfterMs && (this.state.live.counts[liveState.queued] as number) < limits.queuedEarlyMax;
+  }
+
+  private placeOrQueue(line: RunLine): number {
+    const session = this.planner.place(line);
+    if (session === 0) this.countQueueing(line);
+    return session;
+  }
+
+  /** (P4) Who waits for other nodes than there are holds nobody up. */
+  private countQueueing(line: RunLine): void {
+    if (this.planner.pools.free > 0) return;
+    const of = line.flow;
+    of.share.queueing[of.priority] = (of.share.queueing[of.priority] as number) + 1;
+    this.planner.queued(of);
+  }
+
+  /** What is caught up waits for its turn; what is due now is skipped where the job says so. */
+  private fire({ shared }: RunLine, job: number, dueMs: number, nextMs: number, session: number, isCaughtUp: boolean): void {
+    const { jobs } = this.state;
+    const generation = jobs.generation[job] as number;
+    const revision = jobs.revision[job] as number;
+    if (isCaughtUp && isBounded(shared)) this.writer.turn(job, generation, revision, dueMs, nextMs, session);
+    else this.writer.due(job, generation, revision, dueMs, nextMs, session);
+  }
+
+  /** Who paused a queue, or all of them, looked after none of its due times. */
+  servedSinceMs(shared: ShardClass, job: number): number {
+    const { spec } = shared;
+    const sinceMs = servedSince(this.state, shared, this.planner.lookedAfterSinceMs(spec.misfire.withinMs));
+    return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : Math.max(sinceMs, this.planner.nodeBreaks.servedSinceMs(spec));
+  }
+}
