@@ -147,6 +147,8 @@ export const introducedIn = {
   oneSetOfRules: 8,
   /** A run that waits to retry stores the nodes on which it has failed. */
   failedNodes: 8,
+  /** Every member reads a cursor of dead letters that names what was read ahead. Apply doesn't change. */
+  lettersAhead: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;
