@@ -149,6 +149,8 @@ export const introducedIn = {
   failedNodes: 8,
   /** Every member reads a cursor of dead letters that names what was read ahead. Apply doesn't change. */
   lettersAhead: 8,
+  /** A cancelled job whose attempt completes counts as completed, and a paused job's queued run doesn't start. */
+  promptStops: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;
