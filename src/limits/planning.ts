@@ -5,12 +5,16 @@ export const planLimits = {
   reads: 4_096,
   /** While there are more than that. A queue gets no turn before its jobs are read, and they may be behind a million of another queue. */
   readsBehind: 65_536,
+  /** Making a line costs as much as this many reads. */
+  readsPerLine: 32,
   /** Looks at waiting runs, and at deadlines. */
   scans: 16_384,
   /** Key lines whose rates allow a start again. */
   opens: 65_536,
   /** Runs taken from backlogs. */
   splits: 32_768,
+  /** Runs set aside for a cancellation or pause. Each needs a look at its job's definition. */
+  withholds: 512,
   /** Gates that are tried, of each kind (planner/gates.ts). */
   gates: 256,
   /** Flows that open gates let through and that then start nothing. */

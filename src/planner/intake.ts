@@ -18,16 +18,17 @@ export class Intake {
   /** Whether every item that was due at the last plan has been read. */
   isComplete = false;
   private readonly due: DueLists;
-  private readonly take: (item: number) => void;
+  private readonly take: (item: number) => number;
   private isFlooded = false;
 
-  constructor(due: DueLists, take: (item: number) => void) {
+  /** `take` returns how many lines it had to make for the item. */
+  constructor(due: DueLists, take: (item: number) => number) {
     this.due = due;
     this.take = take;
     for (let at = 0; at < lane.count; at++) due.rewind(at);
   }
 
-  /** Reads some of each lane, however many another lane has, and then the rest. Returns how many. */
+  /** Reads some of each lane, however many another lane has, and then the rest. Returns how much of the budget that took. */
   read(budget: number): number {
     const max = this.isFlooded ? planLimits.readsBehind : Math.max(planLimits.reads, 2 * budget);
     let left = max;
@@ -41,7 +42,7 @@ export class Intake {
 
   private readLane(at: number, max: number): number {
     let count = 0;
-    for (let item = 0; count < max && (item = this.due.readDue(at)) !== 0; count++) this.take(item);
+    for (let item = 0; count < max && (item = this.due.readDue(at)) !== 0; count++) count += planLimits.readsPerLine * this.take(item);
     return count;
   }
 }

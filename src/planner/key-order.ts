@@ -20,6 +20,8 @@ export class KeyOrder {
   private readonly state: State;
   private readonly lines: Lines;
   private readonly pools: Pools;
+  /** Whether a cancellation or pause is about to reach the job. */
+  private readonly isStopped: (job: number) => boolean;
   /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
   private readonly keyOfItem = new Map<number, KeyId>();
   private readonly inFlight = new Map<KeyId, number>();
@@ -27,10 +29,11 @@ export class KeyOrder {
   /** For each order, since when it has held back a run whose key was free. Forgetting one only prolongs that wait. */
   private readonly heldSinceMs = new Map<string, number>();
 
-  constructor(state: State, lines: Lines, pools: Pools) {
+  constructor(state: State, lines: Lines, pools: Pools, isStopped: (job: number) => boolean) {
     this.state = state;
     this.lines = lines;
     this.pools = pools;
+    this.isStopped = isStopped;
     this.stalls = new Stalls(state.nodes);
   }
 
@@ -89,6 +92,7 @@ export class KeyOrder {
     if (state.keptPlaces.withKey(line.key).size === 0) return false;
     const item = lines.head(line);
     return retriesAhead(state, jobOf(state, item), lines.waitingSinceMs(item)).some((slot) => {
+      if (this.isStopped(state.live.job[slot] as number)) return false;
       const list = lines.listOf(state.itemOfLive(slot));
       return list === undefined || (list instanceof Line && competes(list));
     });

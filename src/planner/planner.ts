@@ -52,6 +52,7 @@ import { fitnessLimits } from "../limits/fitness.ts";
 import type { Gates } from "./gates.ts";
 import { holdForNode, holdForQueue, holdForRoom } from "./holds.ts";
 import { DueJobs } from "./due-jobs.ts";
+import { Withheld } from "./withheld.ts";
 
 export type { DueLists, Planned };
 
@@ -75,6 +76,7 @@ export class Planner {
   private readonly claims: Claims;
   readonly deadlines: Deadlines;
   readonly targets: Targets;
+  readonly withheld: Withheld;
   /** The run in question: its line, and since when it has waited. */
   private asking: RunLine | undefined;
   private sinceMs = 0;
@@ -121,7 +123,8 @@ export class Planner {
     this.nodeBreaks = new NodeBreaks(state, this.pools);
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
-    this.order = new KeyOrder(state, lines, this.pools);
+    this.withheld = new Withheld(state, lines, (item) => due.isDue(item) && this.inFlight[item] === 0);
+    this.order = new KeyOrder(state, lines, this.pools, (job) => this.withheld.stopOf(job) !== undefined);
     this.gates = lines.shares.gates;
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
     this.claims = new Claims(state, { ...heads, wake: (flow) => this.gates.wake(flow) }, this.pools, this.reserved);
@@ -138,7 +141,15 @@ export class Planner {
     });
     this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
-    this.intake = new Intake(due, (item) => (this.isProposed(item) ? this.order.readAgain(item) : lines.enter(item)));
+    this.intake = new Intake(due, (item) => this.take(item));
+  }
+
+  /** Returns how many lines were made for the item. */
+  private take(item: number): number {
+    const { linesMade } = this.lines.shares;
+    if (this.isProposed(item)) this.order.readAgain(item);
+    else this.lines.enter(item);
+    return this.lines.shares.linesMade - linesMade;
   }
 
   /**
@@ -154,7 +165,8 @@ export class Planner {
     const hasOpenedAll = this.lines.begin((this.nowMs = nowMs));
     this.lines.shares.begin(nowMs, this.lookAgain(monotonicMs) ? limits.parkedLooksMax : 0);
     const read = this.intake.read(budget);
-    this.isReading = !hasOpenedAll || !this.intake.isComplete;
+    this.withheld.begin();
+    this.isReading = !hasOpenedAll || !this.intake.isComplete || this.withheld.isReturning;
     // Few start while a flood is read, so that the processors are free for that.
     const most = read >= READS_OF_FLOOD ? Math.min(budget, limits.entryItemsMin) : budget;
     this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
@@ -173,7 +185,7 @@ export class Planner {
 
   /** Whether a budget ended the last plan, so that the next may find more to do at once. */
   get isBehind(): boolean {
-    return this.isReading || this.isCutShort || this.gates.isBehind;
+    return this.isReading || this.isCutShort || this.gates.isBehind || this.withheld.isBehind;
   }
 
   get queueOpensAtMs(): number {
@@ -238,7 +250,7 @@ export class Planner {
     while (!this.isOut && writer.count - before < budget && item.next()) {
       for (const job of releasedBy(state, item)) {
         const line = this.lines.emptyLineFor(job);
-        if (line === undefined || line.needs.targetWaitMs !== undefined) continue;
+        if (line === undefined || line.needs.targetWaitMs !== undefined || this.withheld.stopOf(job) !== undefined) continue;
         const { shared, flow: { share } } = line;
         const isBehind = share.isFair || ((shared.queue.settings ?? shared.own?.settings) !== undefined && share.isOpen);
         this.sinceMs = nowMs;
@@ -332,7 +344,7 @@ export class Planner {
     if ((this.state.memory.dueAtMs[item] as number) > nowMs) this.gates.hold(from, from);
     else if (lines.lacksRoom(line)) holdForRoom(this.gates, line);
     else if (from.share.isFair && this.isReading) this.gates.hold(from, "reading", true);
-    if (from.waiters !== undefined) return 0;
+    if (from.waiters !== undefined || this.withheld.takes(line, item)) return 0;
     this.sinceMs = lines.waitingSinceMs(item);
     // Its job was changed while it stood here. Held back by a claim, it would hide that claim's older run behind it.
     if (lines.fallsBack(line)) return 0;

@@ -23,6 +23,8 @@ const REJOIN_LAG = 1 / 2;
 
 export class Shares {
   readonly gates = new Gates((flow) => this.offer(flow));
+  /** How many lines have asked for their flow. */
+  linesMade = 0;
   private readonly dueOf: (place: number) => number;
   private readonly queues = new WeakMap<QueueRow, QueueShare>();
   private readonly families = new WeakMap<QueueFamily, FamilyShare>();
@@ -39,6 +41,7 @@ export class Shares {
   }
 
   flow({ queue, lane: priority }: ShardClass, needs: LineNeeds, kind: number, isReady: boolean, needsRunRoom = false): Flow {
+    this.linesMade++;
     const parent = this.families.get(queue.family) ?? new FamilyShare(queue.family);
     this.families.set(queue.family, parent);
     const share = this.queues.get(queue) ?? new QueueShare(queue, parent);

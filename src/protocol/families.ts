@@ -85,6 +85,9 @@ export const operationAdvice = {
   force: Type.Optional(Type.Boolean()),
   final: Type.Optional(Type.Boolean()),
   warnings: jobWarnings,
+  left_running: Type.Optional(
+    Type.Integer({ minimum: 0, description: "Cancelled jobs whose attempts still run. `done` gets those that then don't complete" }),
+  ),
   released_summaries: Type.Optional(
     Type.Object(
       { count, job_ids: Type.Array(text) },

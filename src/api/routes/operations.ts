@@ -208,7 +208,7 @@ export function presentOperation(operation: OperationView): Json {
   const text = { [isWide ? "match" : "search"]: search };
   const wire = { ...text, job_type: jobType, counted_as: countedAs, last_status: lastStatus, start_time: start };
   const renamed = Object.entries(wire).filter(([, value]) => isSet(value));
-  const { backfill: of, steps, force, final, warnings, released } = operation;
+  const { backfill: of, steps, force, final, warnings, released, leftRunning = 0 } = operation;
   return {
     operation_id: String(number),
     action,
@@ -229,6 +229,7 @@ export function presentOperation(operation: OperationView): Json {
     ...(final && { final }),
     ...(warnings && { warnings: warnings.map(({ jobId, message }) => ({ job_id: jobId, message })) }),
     ...(released && { released_summaries: { count: released.count, job_ids: released.jobIds } }),
+    ...(leftRunning > 0 && { left_running: leftRunning }),
     ...(of === undefined ? {} : { backfill: presentBackfill(of) }),
   };
 }

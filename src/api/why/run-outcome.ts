@@ -1,6 +1,7 @@
 // Explains the outcome or current status of a run.
 
 import { advice } from "../../base/values.ts";
+import { JOB_PAUSED, operationIn } from "../../jobs/views/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
@@ -242,12 +243,21 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
     return { code: "waiting", text: "It is due and about to start.", next: `${advice`job get ${job.jobId}`} shows its progress` };
   }
   const { reason, text } = wait;
+  const stop = explainStop(job.jobId, text);
+  if (stop !== undefined) return stop;
   const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
   const blocker = job.blockers?.find((each) => each.text === text);
   const usual = text.startsWith(TARGET_WAIT) ? CHECK_TARGET : steps[reason](job);
   const step = blocker === undefined ? usual : stepFor(job, blocker);
   const next = [step, leftoverAdvice(job.jobId, text) ?? []].flat().join("; ");
   return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };
+}
+
+function explainStop(jobId: string, text: string): Explanation | undefined {
+  const operation = operationIn(text);
+  const next =
+    operation === undefined ? `${advice`job resume ${jobId}`} resumes it` : `\`pawl operation get ${operation}\` shows its progress`;
+  return operation === undefined && text !== JOB_PAUSED.text ? undefined : { code: "paused", text: `It won't start: ${text}.`, next };
 }
 
 /** Rewrites a wait reason so it can follow the word "waiting". */

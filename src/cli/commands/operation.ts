@@ -131,7 +131,7 @@ async function tellWhatStillRuns({ type, queue, namespace }: BulkFlags, client: 
   if ((type ?? queue ?? namespace) === undefined) return;
   const ofType = type === undefined || queue !== undefined ? undefined : await howToHold(type, namespace, client);
   const way = ofType ?? `${advice`queue pause ${queue ?? "QUEUE"}`} holds everything in that queue`;
-  io.stderr.write(`note: new jobs still run, and so do runs that are queued, retrying or sleeping. ${way}\n`);
+  io.stderr.write(`note: new jobs still run, and so do runs that are retrying or sleeping. ${way}\n`);
 }
 
 export async function follow(started: Operation, client: Client, options: GlobalOptions, context: Context): Promise<void> {
@@ -180,6 +180,8 @@ function printResult(operation: Operation, { json }: GlobalOptions, { io, out, e
   const what = counted(count, action === "backfill" ? "run" : "job");
   const text = isDry ? `${what} would be ${pastTense[action]}` : `${pastTense[action]} ${what}`;
   out.line(`${text}${refused === 0 ? "" : `, refused ${refused}`}`);
+  const { left_running: running } = operation;
+  if (running !== undefined) out.line(`left running, without retries: ${counted(running, "job")}`);
   if (action === "backfill" && !isDry && count > 0) out.line(BACKFILL_RESULTS);
   showWarnings(warnings, io);
   if (released !== undefined) {

@@ -39,6 +39,7 @@ import { wholeDefinition, wholePast } from "../../jobs/views/bodies.ts";
 import { lookUp } from "./search/endedindex.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
 import { errorOfEnded, searchTable, type RowSearch } from "./search/error-search.ts";
+import { withStop } from "./search/stopped-jobs.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
@@ -82,7 +83,7 @@ export class JobList {
   one(jobId: string): JobView | undefined {
     const job = findJob(this.state, jobId);
     const ended = job === 0 ? findEnded(this.state, jobId) : undefined;
-    const view = job !== 0 ? this.show(job, true) : ended && this.showEnded(ended, true);
+    const view = job !== 0 ? withStop(this.state, job, this.show(job, true)) : ended && this.showEnded(ended, true);
     const upstreams = view && upstreamsOf(this.state, job, view.spec);
     if (view === undefined) return undefined;
     const keptFromMs = this.state.historyFromDay * DAY_MS;

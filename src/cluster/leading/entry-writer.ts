@@ -10,6 +10,8 @@ import type { Waiting } from "./proposals.ts";
 export class EntryWriter {
   readonly bytes: ByteWriter;
   readonly changes: (Waiting | undefined)[] = [];
+  /** To be called once the entry is applied or lost. */
+  readonly onSettled: (() => void)[] = [];
   commands = 0;
   private readonly state: State;
 

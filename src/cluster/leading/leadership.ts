@@ -74,6 +74,7 @@ export type Draft = {
   readonly isFull: boolean;
   /** Of an operation on many jobs. */
   readonly hasStep: boolean;
+  readonly onSettled: readonly (() => void)[];
   /** How many jobs that have waited it archives; undefined without that command. */
   readonly archived: number | undefined;
 };
@@ -181,6 +182,7 @@ export class Leadership {
     if (state.clusterId === "") this.founding = new Founding(io.housekeeping, nowMs);
     const servedSinceMs = (withinMs: number): number => clock.servedSinceMs(withinMs);
     this.planner = new Planner(state, due, this.book, nowMs, usable, () => system.random(), servedSinceMs);
+    this.planner.withheld.stops = this.operations.stops;
     this.planner.pools.fitness = this.desk.fitness;
     this.planner.pools.lightTypesOf = (session) => this.desk.lightTypesOf(session);
     this.keyUpkeep = new KeyUpkeep(state, () => this.planner.earliestTurns());
@@ -414,10 +416,12 @@ export class Leadership {
     this.desk.putBack(draft.commands, draft.results);
     if (draft.planned) this.planner.settled(draft.planned);
     if (draft.hasStep) this.operations.settled(0);
+    for (const settled of draft.onSettled) settled();
   }
 
   private settle(draft: Draft, appliedInMs = 0): void {
     if (draft.hasStep) this.operations.settled(appliedInMs);
+    for (const settled of draft.onSettled) settled();
     for (const command of draft.commands) {
       this.desk.commandLost(command);
       if (command.kind === "tell") this.isTelling = false;
@@ -456,7 +460,7 @@ export class Leadership {
     const starts = hasDue ? Math.min(most, this.members.diskPace?.startsMax(nowMs) ?? most) : most;
     const planned = reading.trusted && starts > 0 ? this.plan(out, reading.nowMs, nowMs, starts, results) : undefined;
     // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
-    const isClear = !hasDue && this.proposals.entriesInFlight === 0;
+    const isClear = !hasDue && this.proposals.entriesInFlight === 0 && this.operations.stops.isEmpty;
     if (isClear && changeBytes > 0 && this.wheel.nextWakeMs() > reading.nowMs) {
       out.command({ kind: "startNew", most, ...this.planner.pools.forNewJobs() });
     }
@@ -476,7 +480,7 @@ export class Leadership {
     const hasStep = steps.length > 0;
     return {
       data, clockMs: reading.nowMs, changes: out.changes, commands, results, planned, items, planItems, changeBytes, isFull, hasStep,
-      archived: archive && Math.min(archive.most, this.state.jobs.pool.parkedCount),
+      onSettled: out.onSettled, archived: archive && Math.min(archive.most, this.state.jobs.pool.parkedCount),
     };
   }
 
@@ -523,6 +527,7 @@ export class Leadership {
       const { settle, command } = planChange(this.state, this.book, marked, key, clockMs, this.servedSinceMs);
       if (settle) out.command({ kind: "plan", items: settle });
       out.command(judged === undefined ? command : { kind: "as", ...judged, command }, waiting);
+      if (command.kind === "begin") out.onSettled.push(this.operations.stops.propose(command.text, clockMs));
     } catch (error) {
       waiting.answer(refusalOf(error));
     }

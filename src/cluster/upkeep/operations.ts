@@ -26,6 +26,7 @@ import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { searchTable, type Records } from "../answers/search/error-search.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
+import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
 import { afterAction } from "../../jobs/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
@@ -65,6 +66,7 @@ const CHECK_EVERY = 64;
 const READING_MS = 5;
 
 export class OperationRunner {
+  readonly stops: StoppedJobs;
   private readonly state: State;
   private readonly cold: ColdPages;
   private readonly book: ScheduleBook;
@@ -96,6 +98,7 @@ export class OperationRunner {
     failed: (error: unknown) => void,
   ) {
     this.state = state;
+    this.stops = new StoppedJobs(state);
     this.cold = cold;
     this.history = history;
     this.diskPace = diskPace;

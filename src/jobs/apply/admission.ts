@@ -73,7 +73,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const { live } = state;
   if (!live.awaitsAttempt(slot) || (live.needsSteps(slot) && !supportsSteps(node))) return false;
   if (live.state[slot] === liveState.sleeping && (live.timerAtMs[slot] as number) > state.clockMs) return false;
-  if (runAhead(state, slot) !== 0) return false;
+  if (runAhead(state, slot) !== 0 || (awaitsResume(state, slot) && supports(state, "promptStops"))) return false;
   if (!hasAbilities(node.offer, state.classOfLive(slot).jobType, requiredAbilities(state, slot))) return false;
   const onlyOnce = state.classOfLive(slot).delivery === "at_most_once";
   if (onlyOnce && (live.attempt[slot] as number) > uncountedAttempts(state, slot)) return false;
@@ -106,6 +106,11 @@ export function runAhead(state: State, slot: number): number {
   const older = live.nextOfJob[slot] as number;
   if (older === 0 || live.version[older] !== live.version[slot] || !supports(state, "lifeCycleRules")) return 0;
   return [older, slot].every((run) => live.attempt[run] === 0 && live.originOf(run) === SCHEDULED) ? older : 0;
+}
+
+/** Whether this is a paused job's scheduled run that hasn't begun. Only the age of a backlog decides whether such a run exists (H22h). */
+export function awaitsResume({ live, jobs }: State, slot: number): boolean {
+  return slot !== 0 && jobs.has(live.job[slot] as number, jobFlags.paused) && live.attempt[slot] === 0 && live.originOf(slot) === SCHEDULED;
 }
 
 /** Whether the job already has its maximum number of live executions. */

@@ -24,7 +24,7 @@ import { dropDeadLetter, findDeadLetter, moveDeadLetter } from "../tables/deadle
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded, forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
-import { runningOf } from "./admission.ts";
+import { awaitsResume, runningOf } from "./admission.ts";
 import { countDropped } from "./alerting.ts";
 import { calendarProblem } from "./applycalendars.ts";
 import { addAbout } from "./chains.ts";
@@ -64,6 +64,7 @@ import { isGroupItem } from "../families/relatives.ts";
 import { listJob } from "../tables/unfiled.ts";
 import { enlargeRuns } from "./enlarged-runs.ts";
 import { claimId, keepId } from "./kept-ids.ts";
+import { awaitOutcome, ignoreOutcome } from "./late-outcomes.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -113,6 +114,7 @@ export function cancelEnded(state: State, jobId: string, index: number, cancelRu
   const ended = findEnded(state, jobId);
   if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("not_found", "no such job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled", keepsId: false });
+  ignoreOutcome(state, jobId);
   dropDeadLetter(state, jobId);
   if (ended.place !== undefined && ended.outline === undefined) listJob(state, jobId);
   const isParent = state.version > 3 && !jobId.includes("@") && settingsOf(decodeDefinition(ended.definition)).class.everyNode === true;
@@ -239,13 +241,17 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   }
   if (reschedule && (paused === 0 || state.version > 3)) jobs.mark(job, jobFlags.held, false);
   state.armJob(job);
-  let oldest = jobs.liveHead[job] as number;
-  while (state.live.nextOfJob[oldest] !== 0) oldest = state.live.nextOfJob[oldest] as number;
-  for (let slot = oldest; slot !== 0; slot = state.live.previousOfJob[slot] as number) state.armLive(slot);
+  for (let slot = oldestRun(state, job); slot !== 0; slot = state.live.previousOfJob[slot] as number) state.armLive(slot);
   jobEvent(state, eventCode["job.updated"], job);
   recallMessages(state, job);
   copier.spread(state, job);
   leaveIfDone(state, job);
+}
+
+function oldestRun({ jobs, live }: State, job: number): number {
+  let oldest = jobs.liveHead[job] as number;
+  while (live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
+  return oldest;
 }
 
 /** A job was changed or paused. If it is an alert, messages that wait for an attempt would still use its old definition, so they end. */
@@ -356,6 +362,7 @@ export function cancel(state: State, ref: JobRef, bits: number, asked: string, i
     const done = { kind: "done", status: "cancelling", jobId: asked, sequence: undefined, index } as const;
     if (!cancelDependants(state, named, cancelRunning, keepsIds, took)) return done;
   }
+  if (keepsIds) awaitOutcome(state, job);
   cancelNamed(state, named, cancelRunning, keepsIds && !isItem);
   return { kind: "done", status: "cancelled", jobId: named.jobId, sequence: undefined, index };
 }
@@ -393,6 +400,7 @@ function cancelDependants(state: State, first: Named, cancelRunning: boolean, ke
     else {
       chain.pop();
       owe(state, last.job);
+      if (keepsIds) awaitOutcome(state, last.job);
       cancelNamed(state, last, cancelRunning, keepsIds);
       took?.(last.jobId);
       left--;
@@ -478,6 +486,9 @@ export function applyResume(state: State, body: ByteReader, index: number): Repl
 export function resumeRow(state: State, job: number, nextDueMs: number): void {
   const { jobs } = state;
   const wasPaused = jobs.has(job, jobFlags.paused);
+  for (let slot = oldestRun(state, job); slot !== 0; slot = state.live.previousOfJob[slot] as number) {
+    if (awaitsResume(state, slot)) state.armLive(slot);
+  }
   jobs.flags[job] = (jobs.flags[job] as number) & ~jobFlags.paused;
   if (wasPaused) {
     jobs.dueAtMs[job] = isUsedUp(state, job) ? 0 : nextDueMs;

@@ -12,7 +12,8 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isAtLetters, type BackfillSpec, type OperationFields, type OperationRow, type RefusedChange } from "../tables/operations.ts";
+import { isAtLetters, stopsJobs } from "../tables/operations.ts";
+import type { BackfillSpec, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
 import { UNFINISHED_CANCEL, type JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -34,6 +35,8 @@ import { endWait, hasWait, selectedWait } from "./wake.ts";
 import { countedAs } from "../counted.ts";
 import { cancelDoomedAncestors } from "../families/descendants.ts";
 import { summaryReleasedBy } from "../families/relatives.ts";
+
+type Counting = Pick<OperationRow, "action" | "select"> & Partial<Pick<OperationRow, "beganAtMs">>;
 
 export function applyBegin(state: State, body: ByteReader, index: number): Reply {
   const fields = JSON.parse(body.string()) as OperationFields;
@@ -115,6 +118,7 @@ class Step {
   private readonly released: string[] = [];
   private done = 0;
   private refused = 0;
+  private leftRunning = 0;
   /** The cursor position, if the step stopped early (W2). */
   private stoppedAt: string | undefined;
   private reason: string | undefined;
@@ -126,7 +130,7 @@ class Step {
   }
 
   close(next: string, isLast: boolean): void {
-    const { state, operation, done, refused, reason, warnings, released } = this;
+    const { state, operation, done, refused, leftRunning, reason, warnings, released } = this;
     const { count = 0, jobIds = [] } = operation.released ?? {};
     state.operations.changed += operation.isDry === true ? 0 : done;
     state.operations.refused += refused;
@@ -138,6 +142,7 @@ class Step {
       refusals: firstFew(operation.refusals, this.refusals),
       ...(warnings.length > 0 && { warnings: firstFew(operation.warnings ?? [], warnings) }),
       ...(released.length > 0 && { released: { count: count + released.length, jobIds: firstFew(jobIds, released) } }),
+      ...(leftRunning > 0 && { leftRunning: (operation.leftRunning ?? 0) + leftRunning }),
       ...(reason === undefined ? {} : { reason }),
     };
     const isOver = isLast && this.stoppedAt === undefined;
@@ -219,7 +224,7 @@ class Step {
   private hasLeftCount({ job, generation }: JobRef): boolean {
     const { state, operation } = this;
     const { countedAs: wanted } = operation.select;
-    return wanted !== undefined && (!isThere(state, job, generation) || countedAs(state, job, [wanted], state.clockMs) === undefined);
+    return wanted !== undefined && (!isThere(state, job, generation) || !isCounted(state, operation, job));
   }
 
   /** Applies the operation to one job. A successful pause or resume returns undefined, to avoid building millions of replies. */
@@ -254,10 +259,19 @@ class Step {
     const keep = operation.final === true ? (jobId: string): void => keepId(state, jobId) : undefined;
     const reply = refusal ?? cancel(state, { ...ref }, bits, "", index, keep);
     if (reply.kind === "done") keep?.(reply.jobId ?? "");
+    if (reply.kind === "done" && reply.status === "cancelled" && state.ties.has(ref.job, "cancelledBy")) this.awaitOutcome(ref.job);
     if (reply.kind === "done") this.released.push(...summaryIds);
     if (reply.kind === "done" && parent !== undefined) cancelDoomedAncestors(state, parent.root);
     if (supports(state, "deletedDependantCounts") && operation.dependants === "cancel") this.done += before - otherFollowers();
     return reply;
+  }
+
+  private awaitOutcome(job: number): void {
+    const { state, operation } = this;
+    state.ties.change(job, { cancelledBy: operation.number });
+    if (operation.running === "cancel") return;
+    this.leftRunning++;
+    this.done--;
   }
 
   /** Counts a job as done or refused. Returns false to stop the step if the job has changed or has dependents left to cancel (W2). */
@@ -332,6 +346,20 @@ export function stopsDeleted(state: State, { select, running, beganAtMs = Infini
   if (select?.deleted === true) return true;
   if (running !== "cancel" || !supports(state, "families") || !state.ties.has(job, "parent")) return false;
   return (findEnded(state, definitionOf(state, job).jobId)?.endedAtMs ?? 0) >= beganAtMs;
+}
+
+/** Whether a cancellation or pause of scheduled jobs also takes those that have become due since it began. */
+export function takesNewlyDue(state: State, { action, select, beganAtMs }: Counting): boolean {
+  return select.countedAs === "scheduled" && beganAtMs !== undefined && stopsJobs({ action }) && supports(state, "promptStops");
+}
+
+/** Whether the job is in the count that the operation selects, if it selects one. */
+export function isCounted(state: State, operation: Counting, job: number): boolean {
+  const { jobs, clockMs } = state;
+  const { select, beganAtMs = 0 } = operation;
+  if (select.countedAs === undefined || countedAs(state, job, [select.countedAs], clockMs) !== undefined) return true;
+  const dueMs = (jobs.dueAtMs[job] as number) || (jobs.lastAtMs[job] as number);
+  return takesNewlyDue(state, operation) && dueMs > beganAtMs && countedAs(state, job, ["waiting"], clockMs) !== undefined;
 }
 
 /** Whether `select.paused` excludes the job. Apply checks this again, because the job may have been paused since the leader read it. */

@@ -63,6 +63,7 @@ import { giveUpPlace, keepPlace } from "./places-in-order.ts";
 import { handOverRun } from "./continued-runs.ts";
 import { decideId, settleId } from "./kept-ids.ts";
 import { fillRecord } from "./run-record.ts";
+import { countOutcome, takeOutcome } from "./late-outcomes.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
 export type Ending = (typeof endings)[number];
@@ -505,10 +506,12 @@ export function retire(state: State, job: number, status: string, definition: De
 
 /** What ended after a job was deleted belongs to what GET answers for it, unless its id was used again. */
 function completeEnded(state: State, job: number, definition: Definition, ordinal: number): void {
-  const ended = findEnded(state, definition.jobId);
-  if (ended?.ordinal === ordinal) return;
-  if (!ended || decodeDefinition(ended.definition).uid !== definition.uid) return rememberLateRun(state, definition, ordinal);
-  const lastEnding = endingAfterDeletion(state, job) ?? ended.lastEnding;
+  const found = findEnded(state, definition.jobId);
+  countOutcome(state, job);
+  if (found?.ordinal === ordinal) return;
+  if (!found || decodeDefinition(found.definition).uid !== definition.uid) return rememberLateRun(state, definition, ordinal);
+  const ended = takeOutcome(state, job, definition.jobId, found);
+  const lastEnding = ended === found ? (endingAfterDeletion(state, job) ?? ended.lastEnding) : undefined;
   const completed = { ...ended, endedAtMs: state.clockMs, ordinal, lastEnding };
   if (supports(state, "bodyFiles") && ended.outline === undefined) moveEnded(state, definition.jobId, completed, false);
   else changeEnded(state, definition.jobId, ended, completed);

@@ -17,6 +17,7 @@ import { rearm } from "../apply/holding.ts";
 import { ancestorsFrom } from "./relatives.ts";
 import { finishStopping } from "./stops.ts";
 import { attendHolding } from "./holds.ts";
+import { awaitOutcome } from "../apply/late-outcomes.ts";
 
 /** What the leader has found: children past their deadline, and the roots of unattended families. */
 export type Tending = { readonly jobs: readonly number[]; readonly roots: readonly number[] };
@@ -85,6 +86,7 @@ function cancelChild(state: State, job: number): void {
   if (jobs.has(job, jobFlags.deleted)) return;
   if (!jobs.has(job, jobFlags.followed)) {
     owe(state, job);
+    awaitOutcome(state, job);
     return cancelNamed(state, namedOf(state, job), false);
   }
   // Other jobs run after it, so it has to stay.

@@ -34,6 +34,16 @@ export function ancestorsOf(state: State, job: number): Ancestor[] {
   return ancestorsFrom(state, state.ties.of(job).parent?.root ?? 0);
 }
 
+/** Whether a child is about to be cancelled, because a workflow above it has ended or is deleted. */
+export function isDoomed(state: State, job: number): boolean {
+  const { jobs, ties, families } = state;
+  for (const { sequence, job: above } of ancestorsOf(state, job)) {
+    if ((sequence === 0 && families.unattended.size > 0) || jobs.has(above, jobFlags.deleted)) return true;
+    if (above !== 0 && !ties.has(above, "parent")) return false;
+  }
+  return false;
+}
+
 /** The family below a live run or a dead letter. */
 export function familyOf({ steps, families }: State, sequence: number): Family | undefined {
   const log = steps.find(sequence);

@@ -22,6 +22,11 @@ export function isAtLetters({ action, isPastTable }: Pick<OperationRow, "action"
   return selectsDeadLetters(action) || isPastTable === true;
 }
 
+/** Whether the jobs that the operation selects don't start while they wait for it (H22h). */
+export function stopsJobs({ action, isDry }: Pick<OperationFields, "action" | "isDry">): boolean {
+  return (action === "cancel" || action === "pause") && isDry !== true;
+}
+
 export function permissionFor(action: OperationFields["action"]): "jobs:write" | "jobs:trigger" {
   return action === "pause" || action === "resume" || action === "cancel" ? "jobs:write" : "jobs:trigger";
 }
@@ -108,6 +113,8 @@ export type OperationRow = OperationFields & {
   /** The first few warnings, and the summaries that a deletion has left with no item to wait for. Since state version 6. */
   readonly warnings?: readonly Omit<RefusedChange, "code">[];
   readonly released?: { readonly count: number; readonly jobIds: readonly string[] };
+  /** Cancelled jobs whose attempts may still complete, and which aren't in `done`. Since state version 8. */
+  readonly leftRunning?: number;
   readonly isPastTable?: true;
   /** 0 while the operation is running. */
   readonly endedAtMs: number;

@@ -1,6 +1,6 @@
 // What ties a job to a workflow: its parent, the signals that came before its run, or the descendants that a hook waits for (H40, H41).
-// Also what a cancellation does to its id (H44).
-// Each tie is a cold row. Memory holds one byte per job, so other jobs read nothing, and the deadlines of the children that have one.
+// Also what a cancellation does to its id (H44) and its status (H22i).
+// Each tie is a cold row. Memory holds two bytes per job, so other jobs read nothing, and the deadlines of the children that have one.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { RowHeap, type HeapColumns } from "../../base/row-heap.ts";
@@ -25,14 +25,27 @@ export type Tie = {
   readonly keepsId?: true | undefined;
   /** Of a cancelled job: its id becomes free, unless one of its runs turns out to have done work. */
   readonly isIdUndecided?: true | undefined;
+  /** Of a job that was cancelled during its attempt: the operation that did so, or 0; and whether it has been deleted since. */
+  readonly cancelledBy?: number | undefined;
+  readonly isDeletedToo?: true | undefined;
 };
 
-const BITS = { parent: 1, mailbox: 2, awaitedRoot: 4, deadlineMs: 8, heldRoot: 16, heldBy: 32, keepsId: 64, isIdUndecided: 128 } as const;
+const BITS = {
+  parent: 1,
+  mailbox: 2,
+  awaitedRoot: 4,
+  deadlineMs: 8,
+  heldRoot: 16,
+  heldBy: 32,
+  keepsId: 64,
+  isIdUndecided: 128,
+  cancelledBy: 256,
+} as const;
 const NO_TIE: Tie = {};
 
 export class Ties {
   private readonly cold: ColdRows;
-  private readonly bits: Uint8Array;
+  private readonly bits: Uint16Array;
   private readonly columns: HeapColumns;
   /** Its order among equal times can differ between replicas, so only the leader reads it. */
   private readonly deadlines: RowHeap;
@@ -40,7 +53,7 @@ export class Ties {
 
   constructor(cold: ColdRows, jobRows: number) {
     this.cold = cold;
-    this.bits = sparseColumn<Uint8Array>(Uint8Array, jobRows + 1);
+    this.bits = sparseColumn<Uint16Array>(Uint16Array, jobRows + 1);
     this.columns = {
       order: sparseColumn<Float64Array>(Float64Array, jobRows + 1),
       heapIndex: sparseColumn<Uint32Array>(Uint32Array, jobRows + 1),
@@ -49,7 +62,7 @@ export class Ties {
   }
 
   has(job: number, what?: keyof typeof BITS): boolean {
-    return this.count > 0 && ((this.bits[job] as number) & (what === undefined ? 0xff : BITS[what])) !== 0;
+    return this.count > 0 && ((this.bits[job] as number) & (what === undefined ? 0xffff : BITS[what])) !== 0;
   }
 
   of(job: number): Tie {

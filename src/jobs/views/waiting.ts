@@ -4,6 +4,7 @@ import { formatInstant } from "../../base/time.ts";
 import {
   acceptsJob,
   awaitsReplaced,
+  awaitsResume,
   hasRoomForJob,
   hasWithdrawn,
   hookAhead,
@@ -37,6 +38,7 @@ import { listedNodes } from "./nodes.ts";
 import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
 import { runKind } from "../tables/livetable.ts";
+import { JOB_PAUSED } from "./stop-waits.ts";
 import { roomWait } from "./steps.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { splitAbilityType } from "../../base/abilities.ts";
@@ -81,6 +83,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   if (state.occupies(slot)) return podWait(state, slot);
   if (isParked(state, slot)) return targetWait(state, slot);
   if (state.ties.has(live.job[slot] as number, "heldBy")) return HELD;
+  if (awaitsResume(state, slot)) return JOB_PAUSED;
   if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > state.clockMs) return undefined;
   const job = live.job[slot] as number;
   const shared = state.classOf(job);

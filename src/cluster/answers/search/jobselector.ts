@@ -2,7 +2,7 @@
 
 import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
-import { isLeftOut, stopsDeleted } from "../../../jobs/apply/applyoperations.ts";
+import { isCounted, isLeftOut, stopsDeleted, takesNewlyDue } from "../../../jobs/apply/applyoperations.ts";
 import { unstoppedAttempts } from "../../../jobs/apply/deleted-runs.ts";
 import { decodeDefinition, settingsOf, specOf } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
@@ -53,6 +53,7 @@ export class JobSelector {
   private readonly operation: Selecting;
   private readonly rights: Rights;
   private readonly walk: DefinitionWalk;
+  private readonly scan: JobScan;
   private readonly allowed = new Map<string, boolean>();
   private readonly parents = new Map<number, boolean>();
 
@@ -76,13 +77,14 @@ export class JobSelector {
       namespaces: wanted,
       ...searchBy(search, rights, operation.byWords),
       isWide: operation.select.isWide,
-      countedAs: operation.select.countedAs && [operation.select.countedAs],
+      countedAs: takesNewlyDue(state, operation) ? ["scheduled", "waiting"] : operation.select.countedAs && [operation.select.countedAs],
       withDeleted: operation.select.deleted === true || operation.running === "cancel",
       lastStatus: lastStatus as JobFilter["lastStatus"],
       owner,
       startFromMs: due?.fromMs,
       startToMs: due?.toMs,
     };
+    this.scan = new JobScan(state, this.filter);
   }
 
   /** Checks a job against the rest of the filter. The table search has checked the columns and the labels. */
@@ -102,6 +104,7 @@ export class JobSelector {
     if (action === "pause" && jobs.has(job, jobFlags.paused)) return false;
     if (action === "resume" && !jobs.has(job, jobFlags.paused)) return false;
     if (isLeftOut(this.state, this.operation, job)) return false;
+    if (takesNewlyDue(this.state, this.operation) && !isCounted(this.state, this.operation, job)) return false;
     const { namespaces } = this.filter;
     if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
     // Exclude jobs that were created after the operation began. New jobs take the lowest free row, so any new job in the scanned range must
@@ -159,11 +162,12 @@ export class JobSelector {
   }
 
   /** Checks a job that the table search hasn't found against the whole selection. */
-  private changes(job: number): boolean {
+  changes(job: number): boolean {
     const { state, filter, operation, rights } = this;
-    if (new JobScan(state, filter).next(job, job + 1) !== job || !this.fits(job) || !this.mayChange(job)) return false;
+    if (this.scan.next(job, job + 1) !== job || !this.fits(job) || !this.mayChange(job)) return false;
     const definition = definitionOf(state, job);
-    return isSelected(operation, definition.jobId, specOf(definition), rights);
+    const spec = filter.search === undefined ? { ...settingsOf(definition), payload: null } : specOf(definition);
+    return isSelected(operation, definition.jobId, spec, rights);
   }
 
   mayChange(job: number): boolean {
