@@ -20,12 +20,15 @@ export class ResultTally {
   runsSinceTrial = 0;
   /** How many last attempts it has got as a suspect. */
   lastResorts = 0;
+  /** Whether its latest result is a failure. This outlasts the counts, because another node's runs may take long. */
+  isFailing = false;
   private recent = 0;
   private recentFailures = 0;
 
   count(isFailure: boolean, nowMs: number): void {
     if (this.recent >= fitnessLimits.recentAttempts) [this.recent, this.recentFailures] = [this.recent / 2, this.recentFailures / 2];
     this.recent++;
+    this.isFailing = isFailure;
     this.recentFailures += Number(isFailure);
     if (!isFailure) {
       [this.streak, this.runs, this.confirmed, this.lastResorts, this.completedAtMs] = [0, 0, 0, 0, nowMs];
@@ -56,6 +59,10 @@ export class ResultTally {
     const keptMs = this.isSuspect ? fitnessLimits.suspectKeptMs : fitnessLimits.evidenceKeptMs;
     return nowMs - this.endedAtMs >= keptMs;
   }
+
+  forgetCounts(): void {
+    [this.streak, this.runs, this.confirmed, this.lastResorts, this.recent, this.recentFailures] = [0, 0, 0, 0, 0, 0];
+  }
 }
 
 export type FailingType = {
@@ -79,6 +86,8 @@ export class Failures {
   readonly types = new Map<string, FailingType>();
   /** Whether a node has become doubted or suspect, or has stopped being so. The reader resets it. */
   hasNews = false;
+  /** Rises whenever a node starts or stops failing a type. */
+  version = 0;
   /** Each run's latest failure, in two generations, because removing the oldest key of a large map is slow. */
   private failedRuns = new Map<number, Failure>();
   private olderRuns = new Map<number, Failure>();
@@ -118,6 +127,7 @@ export class Failures {
     let tally = tallies.get(session);
     if (tally === undefined) tallies.set(session, (tally = new ResultTally()));
     const { isDoubted } = tally;
+    if (tally.isFailing !== isFailure) this.version++;
     tally.count(isFailure, nowMs);
     this.hasNews ||= isDoubted !== tally.isDoubted;
     return tally;
@@ -126,8 +136,14 @@ export class Failures {
   /** Drops old evidence, and that of ended sessions. */
   expire(isOpen: (session: number) => boolean, nowMs: number): void {
     for (const [name, { tallies }] of this.types) {
-      for (const [session, tally] of tallies) if (tally.hasExpired(nowMs) || !isOpen(session)) tallies.delete(session);
-      if ([...tallies.values()].every(({ failedAtMs }) => nowMs - failedAtMs >= fitnessLimits.suspectKeptMs)) this.types.delete(name);
+      for (const [session, tally] of tallies) {
+        if (!isOpen(session) || (tally.hasExpired(nowMs) && !tally.isFailing)) tallies.delete(session);
+        else if (tally.hasExpired(nowMs)) tally.forgetCounts();
+      }
+      const keptMs = (tally: ResultTally): number => (tally.isFailing ? fitnessLimits.failingKeptMs : fitnessLimits.suspectKeptMs);
+      if ([...tallies.values()].some((tally) => nowMs - tally.failedAtMs < keptMs(tally))) continue;
+      this.types.delete(name);
+      this.version++;
     }
     if (this.types.size === 0 && this.failedRuns.size > 0) [this.olderRuns, this.failedRuns] = [new Map(), new Map()];
   }

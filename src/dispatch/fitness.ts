@@ -190,6 +190,16 @@ export class NodeFitness {
     return this.lastChoices.has(session);
   }
 
+  /** Rises whenever `isFailing` would answer differently. */
+  get failingVersion(): number {
+    return this.failures.version;
+  }
+
+  /** Whether the node has failed the latest run of this type that it had. */
+  isFailing(session: number, needs: ClassSpec): boolean {
+    return this.failures.types.get(typeName(needs))?.tallies.get(session)?.isFailing === true;
+  }
+
   /** Of the nodes that are eligible for these runs, those to keep them from: at most half, and none without a witness among the rest. */
   shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[] {
     const verdict = this.verdicts.size === 0 ? undefined : this.verdicts.get(typeName(needs));

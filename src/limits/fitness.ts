@@ -35,6 +35,8 @@ export const fitnessLimits = {
   /** How long evidence lasts without a new result: that against a suspect node, and any other. */
   suspectKeptMs: 300_000,
   evidenceKeptMs: 60_000,
+  /** How long the leader remembers that a node's latest result was a failure. */
+  failingKeptMs: 86_400_000,
   /** How many job types and failed runs the leader keeps evidence about. Beyond that, it ignores new types and forgets the oldest runs. */
   failingTypesMax: 1_024,
   failedRunsMax: 16_384,

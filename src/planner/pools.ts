@@ -7,7 +7,7 @@
 //      go idle. These workers are sorted on demand, at most once per plan.
 // (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
 // (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H57).
-// (O7) Nor is one that has failed a run eligible for its last attempt, unless no other is (H57g).
+// (O7) Nor is one eligible for a run's last attempt if it has failed that run, or its latest of the type, unless no other is (H57g).
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -22,6 +22,8 @@ import { declaresAtMostOnce } from "../jobs/delivery.ts";
 /** What the leader knows about the nodes' health. dispatch/fitness.ts explains each member. */
 export interface Fitness {
   readonly version: number;
+  readonly failingVersion: number;
+  isFailing(session: number, needs: ClassSpec): boolean;
   isGone(session: number): boolean;
   isLastChoice(session: number): boolean;
   shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[];
@@ -58,6 +60,13 @@ type Candidates = {
   readonly bySize: Map<string, readonly NodeRow[]>;
 };
 
+/** What has been worked out about the sessions (O1). */
+class Matches {
+  readonly byNeeds = new WeakMap<ClassSpec, Candidates>();
+  readonly byPools = new Map<string, Candidates>();
+  readonly suited = new WeakMap<ClassSpec, readonly NodeRow[]>();
+}
+
 export class Pools {
   free = 0;
   /** Whether a run in the latest plan found all of its eligible sessions full. */
@@ -77,9 +86,10 @@ export class Pools {
   private byName = new Map<string, NodeRow>();
   private pools: readonly Pool[] = [];
   private poolOf: readonly number[] = [];
-  private byNeeds = new WeakMap<ClassSpec, Candidates>();
-  private byPools = new Map<string, Candidates>();
-  private suitedFor = new WeakMap<ClassSpec, readonly NodeRow[]>();
+  private matches = new Matches();
+  /** These are apart, because any result can outdate them (O7). */
+  private lastAttemptMatches = new Matches();
+  private failingVersion = 0;
 
   constructor(reserved: Reserved) {
     this.reserved = reserved;
@@ -96,6 +106,8 @@ export class Pools {
     const isAsBefore = sessions.length === numbers.length && rules?.tellTypes === this.tellTypes && rules.nameTags === this.nameTags;
     const areSame = isAsBefore && sessions.every(({ session, offer }, at) => session === numbers[at] && offer === offers[at]);
     if (!areSame || this.fitnessVersion !== (fitness?.version ?? 0)) this.group(sessions);
+    if (this.failingVersion !== (fitness?.failingVersion ?? 0)) this.lastAttemptMatches = new Matches();
+    this.failingVersion = fitness?.failingVersion ?? 0;
     this.count();
   }
 
@@ -147,20 +159,23 @@ export class Pools {
     this.nameTags = sessions[0]?.rules.nameTags ?? false;
     this.byName = new Map(sessions.map((node) => [node.id, node]));
     this.pools = [...pools.values()];
-    this.byNeeds = new WeakMap();
-    this.byPools = new Map();
-    this.suitedFor = new WeakMap();
+    this.matches = new Matches();
+    this.lastAttemptMatches = new Matches();
+  }
+
+  private matchesOf({ avoided }: LineNeeds): Matches {
+    return avoided === undefined ? this.matches : this.lastAttemptMatches;
   }
 
   /** Returns the sessions that are able to run jobs of this class, however busy they are right now. */
   suited(needs: ClassSpec): readonly NodeRow[] {
-    const known = this.suitedFor.get(needs);
+    const known = this.matchesOf(needs).suited.get(needs);
     if (known !== undefined) return known;
     const { sessions, leaving, sick, bySize } = this.fitting(needs);
     const size = `${needs.resources?.cpuMilli} ${needs.resources?.memoryMib}`;
     const suited = bySize.get(size) ?? largeEnough([...sessions, ...leaving, ...sick], needs);
     bySize.set(size, suited);
-    this.suitedFor.set(needs, suited);
+    this.matchesOf(needs).suited.set(needs, suited);
     return suited;
   }
 
@@ -298,7 +313,8 @@ export class Pools {
   }
 
   private fitting(needs: LineNeeds): Candidates {
-    const known = this.byNeeds.get(needs);
+    const { byNeeds, byPools } = this.matchesOf(needs);
+    const known = byNeeds.get(needs);
     if (known !== undefined) return known;
     const named = this.named(needs);
     // Check the job's requirements once per pool instead of once per session (O1).
@@ -306,9 +322,9 @@ export class Pools {
     const eligible = (): readonly NodeRow[] => named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
     const shunned = this.fitness?.shunned(needs, () => largeEnough(eligible(), needs)) ?? [];
     const trusted = (): NodeRow[] => eligible().filter((node) => !shunned.includes(node));
-    const avoided = needs.avoided === undefined ? [] : avoidable(trusted(), needs);
+    const avoided = needs.avoided === undefined ? [] : this.avoidable(trusted(), needs);
     const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}, ${numbersOf(avoided)}`;
-    let fitting = this.byPools.get(name);
+    let fitting = byPools.get(name);
     if (fitting === undefined) {
       const all = trusted().filter((node) => !avoided.includes(node));
       const tierOf = (node: NodeRow): string => (this.isSick(node) ? "sick" : leavesIdle(node) ? "leaving" : "sessions");
@@ -329,17 +345,20 @@ export class Pools {
         shunned,
         bySize: new Map(),
       };
-      this.byPools.set(name, fitting);
+      byPools.set(name, fitting);
     }
-    this.byNeeds.set(needs, fitting);
+    byNeeds.set(needs, fitting);
     return fitting;
   }
-}
 
-/** The nodes to avoid, provided that another can take the run (O7). */
-function avoidable(nodes: readonly NodeRow[], needs: LineNeeds): readonly NodeRow[] {
-  const hasFailed = ({ number }: NodeRow): boolean => needs.avoided?.includes(number) === true;
-  return largeEnough(nodes, needs).every(hasFailed) ? [] : nodes.filter(hasFailed);
+  /** The nodes to avoid, provided that another can take the run (O7). */
+  private avoidable(nodes: readonly NodeRow[], needs: LineNeeds): readonly NodeRow[] {
+    const hasFailed = ({ number }: NodeRow): boolean => needs.avoided?.includes(number) === true;
+    const isDoubtful = (node: NodeRow): boolean => hasFailed(node) || this.fitness?.isFailing(node.session, needs) === true;
+    const able = largeEnough(nodes, needs);
+    const isAvoided = [isDoubtful, hasFailed].find((rule) => !able.every(rule));
+    return isAvoided === undefined ? [] : nodes.filter(isAvoided);
+  }
 }
 
 function numbersOf(nodes: readonly NodeRow[]): string {

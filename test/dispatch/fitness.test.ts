@@ -182,7 +182,7 @@ test("the evidence is bounded", () => {
   const failures = new Failures();
   times(2 * fitnessLimits.failingTypesMax, (at) => failures.failed({ ...plainClass, jobType: `t${at}` }, 1, at, 0));
   assert.equal(failures.types.size, fitnessLimits.failingTypesMax);
-  failures.expire(() => true, fitnessLimits.suspectKeptMs);
+  failures.expire(() => true, fitnessLimits.failingKeptMs);
   assert.equal(failures.types.size, 0);
 });
 
@@ -277,4 +277,16 @@ test("workflows that give up or retry a step count against their node, which the
       [false, false],
     );
   }
+});
+
+test("H57g: a node counts as failing until it succeeds, also when the others' runs take hours", () => {
+  const leader = new Leader();
+  const [a, b] = leader.sessions;
+  const failing = (): number[] => leader.sessions.filter((session) => leader.fitness.isFailing(session, plainClass));
+  leader.run([a], b);
+  for (let hours = 0; hours < 3; hours++) leader.pass(3_600_000);
+  assert.deepEqual(failing(), [a]);
+  const { failingVersion } = leader.fitness;
+  leader.run([], a);
+  assert.deepEqual([failing(), leader.fitness.failingVersion > failingVersion], [[], true]);
 });

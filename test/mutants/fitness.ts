@@ -59,8 +59,13 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57g", "a last attempt goes to the node that failed the run", "test/planner/last-attempts.test.ts", {
     file: "src/planner/pools.ts",
-    find: "? [] : nodes.filter(hasFailed)",
+    find: "? [] : nodes.filter(isAvoided)",
     put: "? [] : []",
+  }),
+  mutant("H57g", "a last attempt goes to a second broken node", plays, {
+    file: "src/planner/pools.ts",
+    find: "[isDoubtful, hasFailed]",
+    put: "[hasFailed]",
   }),
   mutant("H57g", "a restart forgets where a run has failed", "test/planner/last-attempts.test.ts", {
     file: "src/jobs/state.ts",

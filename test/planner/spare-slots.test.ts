@@ -81,8 +81,8 @@ test("H58a: a healthy member's spare slot goes before a sick member's free one",
   Object.assign(shop.machine.state.nodes.find("n") ?? {}, { tags: ["alerts"] });
   Object.assign(shop.machine.state.nodes.find("sick") ?? {}, { slots: 100 });
   const { pools } = shop.leader.planner ?? assert.fail();
-  const [isGone, admits, takesNewJobs] = [() => false, () => false, () => true];
-  pools.fitness = { version: 1, isLastChoice: (session) => session === sick, shunned: () => [], isGone, admits, takesNewJobs };
+  const healthy = { failingVersion: 0, isFailing: () => false, isGone: () => false, admits: () => false, takesNewJobs: () => true };
+  pools.fitness = { version: 1, isLastChoice: (session) => session === sick, shunned: () => [], ...healthy };
   alert(shop, 3, { placement: { tags: ["alerts"], mode: "any" } });
   const { machine } = shop;
   const onSick = [0, 1, 2].filter((number) => machine.state.live.session[machine.only(`alert.${number}`)] === sick);

@@ -81,6 +81,8 @@ export class SteadyWorker {
   }
 
   kill(): void {
+    // A worker that dies between two calls looks frozen, which is another fault.
+    this.poll();
     this.process.alive = false;
     for (const hangUp of this.hangUps) hangUp();
   }

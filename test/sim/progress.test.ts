@@ -76,36 +76,33 @@ async function backlogWith(seed: number, takesMs: number, broken: number, order:
   return cluster;
 }
 
-test("H57: broken workers turn little of a backlog into dead letters, however long the jobs take", async () => {
+test("H57: broken workers make no dead letters, however long the jobs take", async () => {
   for (const seed of seeds(1)) {
     for (const [takesMs, broken] of [
       [2_000, 1],
       [2_000, 2],
+      [2_000, 3],
       [8_000, 1],
     ] as const) {
-      const { unfinished } = await backlogWith(seed, takesMs, broken);
-      // A suspect gets a last attempt now and then, to clear itself.
-      assert.ok(unfinished.size <= 3, `PAWL_SEED=${seed}: ${unfinished.size} of 40 failed with ${broken} broken and ${takesMs} ms a job`);
+      const { unfinished, simulation } = await backlogWith(seed, takesMs, broken);
+      const context = `PAWL_SEED=${seed}, with ${broken} broken and ${takesMs} ms a job`;
+      assert.equal(simulation.judge.reference.state.live.pool.count + unfinished.size, 0, context);
     }
   }
 });
 
-test("H57e: a good run starts within ten seconds beside full workers, although the free one has had only bad payloads", async () => {
+test("H57e: good runs start at once beside full workers, although the free one has had only bad payloads", async () => {
   const cluster = new SickCluster(1);
   await cluster.begin();
   cluster.oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
   const once = { pool: "workers", policies: { retry: { ...plainClass.retry, maxAttempts: 1 } } } as const;
   for (const [at, worker] of cluster.workers.entries()) Object.assign(worker, { takesMs: 25_000, isBroken: at === 0 });
-  const isShunned = (): boolean => cluster.simulation.leader()?.assembled?.replica.leadership?.desk.fitness.unfit.length === 1;
-  for (let left = 40; left > 0 && !isShunned(); left--) await cluster.play(200, 200, () => cluster.submit(once));
-  assert.ok(isShunned());
+  await cluster.play(6_000, 200, () => cluster.submit(once));
+  assert.equal(cluster.attempts.size, 30);
   Object.assign(cluster.workers[0] ?? {}, { takesMs: 30, isBroken: false });
-  const all = cluster.attempts.size + 8;
   for (let left = 8; left > 0; left--) cluster.submit(once);
-  await cluster.play(5_000, 1_000, () => undefined);
-  assert.ok(cluster.attempts.size < all, "the other workers are full");
-  await cluster.play(5_000, 1_000, () => undefined);
-  assert.deepEqual([cluster.attempts.size, isShunned()], [all, false]);
+  await cluster.play(1_000, 1_000, () => undefined);
+  assert.equal(cluster.attempts.size, 38);
 });
 
 test("H57: a repaired worker gets a trial, and then its share", async () => {
