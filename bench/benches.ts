@@ -18,6 +18,7 @@ import { benchLogins } from "./logins.ts";
 import { benchLoop } from "./loop.ts";
 import { benchOperations } from "./operations.ts";
 import { benchPython } from "./python.ts";
+import { benchQueues } from "./queues.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchGrown, benchScale } from "./scale.ts";
 import { benchScaling } from "./scaling.ts";
@@ -53,6 +54,7 @@ export const benches: readonly Bench[] = [
   { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },
   { name: "customers", about: "two million customers with their own key, window and rate", run: benchCustomers },
+  { name: "queues", about: "a start while 100,000 queues wait", run: benchQueues },
   { name: "chains", about: "jobs that run after others", run: benchChains },
   { name: "steps", about: "runs of ten durable steps, beside DBOS", run: benchSteps },
   { name: "sleepers", about: "a million sleeping runs", run: benchSleepers },
