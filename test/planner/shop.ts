@@ -59,9 +59,7 @@ export class Shop {
     const { pools } = this.leader.planner ?? assert.fail();
     const [no, yes] = [(): boolean => false, (): boolean => true];
     const shunned: Fitness["shunned"] = (_, eligible) => (eligible().length > 1 ? eligible().filter(({ id }) => id === name) : []);
-    pools.fitness = { version: 1, failingVersion: 0, isFailing: no, isLastChoice: no, isGone: no, shunned, admits: yes, failingVersion: 0,
- isFailing: () => false,
- takesNewJobs: yes };
+    pools.fitness = { version: 1, failingVersion: 0, isFailing: no, isLastChoice: no, isGone: no, shunned, admits: yes, takesNewJobs: yes };
   }
 
   set(value: object | undefined): void {
