@@ -11,6 +11,7 @@ from datetime import datetime, timedelta, timezone
 from unittest import mock
 
 import pawl
+from pawl._ledger import Ledger
 from support import until
 
 client = pawl.Client()
@@ -87,6 +88,27 @@ class ClusterTest(unittest.TestCase):
             return job_id
 
         self.assertEqual(run_of(asyncio.run(main()), "completed")["attempt"], 1)
+
+    def test_parallel_steps_and_children_are_each_written_once(self):
+        @pawl.define_job("item")
+        async def item(number: int) -> int:
+            return number
+
+        @pawl.define_workflow("fan-out")
+        async def fan_out(count: int, attempt: pawl.Attempt) -> int:
+            steps = await asyncio.gather(*(attempt.step_async(f"step {at}", lambda: 1) for at in range(count)))
+            return sum(steps) + sum(await asyncio.gather(*(attempt.call_async(f"child {at}", item, 1) for at in range(count))))
+
+        jobs = pawl.connect()
+        worker = jobs.worker([item, fan_out])
+        with mock.patch.object(Ledger, "store_together", autospec=True, side_effect=Ledger.store_together) as store:
+            thread = threading.Thread(target=worker.run, daemon=True)
+            thread.start()
+            self.addCleanup(thread.join, 60)
+            self.addCleanup(worker.stop)
+            self.assertEqual(jobs.enqueue(fan_out, 100).result(), 200)
+        # The others are polls, which don't grow with the count.
+        self.assertLess(sum(len(call.args[1]) for call in store.call_args_list), 300)
 
     def test_a_job_from_its_event_to_its_output(self):
         events = client.events()

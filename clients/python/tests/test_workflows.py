@@ -93,6 +93,25 @@ class StepsTest(WorkflowCase):
             status = self.finish(lambda attempt: attempt.step("charge", lambda: 7))
         self.assertEqual((status.status, status.result), ("completed", 7))
 
+    def test_ten_times_the_parallel_steps_make_about_ten_times_the_calls(self):
+        def calls_for(count):
+            calls = itertools.count()
+
+            async def one():
+                return 1
+
+            async def program(attempt):
+                sys.setprofile(lambda *_: next(calls))
+                try:
+                    return sum(await asyncio.gather(*(attempt.step_async(f"s{at}", one) for at in range(count))))
+                finally:
+                    sys.setprofile(None)
+
+            self.assertEqual(self.finish(program).result, count)
+            return next(calls)
+
+        self.assertLessEqual(calls_for(300), 12 * calls_for(30))
+
     def test_timers_run_side_by_side(self):
         async def program(attempt):
             async def remind(hours):

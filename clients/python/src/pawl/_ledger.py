@@ -10,6 +10,7 @@ import threading
 import time
 from collections import OrderedDict, deque
 from collections.abc import Mapping, Sequence
+from itertools import islice
 from typing import Any
 
 from ._attempt import Attempt, Report, StopReason
@@ -169,8 +170,8 @@ class Ledger:
                 self._report(Report(step["token"], "steps", to_json(step), answered=answered))
 
     def confirm(self, count: int, steps: list[dict[str, Any]]) -> None:
-        verdicts = iter(steps)
         with self._changed:
+            verdicts = iter(_with_shared_news([each for each in islice(self._reports, count) if each.answered is not None], steps))
             for _ in range(count):
                 report = self._reports.popleft()
                 if report.field == "running":
@@ -241,6 +242,21 @@ class Ledger:
             attempt._stop(reason)
             self._runner.cancel(attempt)
             self._overrun_ends[token] = time.monotonic() + OVERRUN_MAX_SECONDS
+
+
+def _with_shared_news(writes: Sequence[Report], verdicts: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Of an attempt's writes in a row, only the last gets the news. Without it, each of the others would ask again.
+
+    A write without a name does ask again, because only its own news tells about the family.
+    """
+    shared = list(verdicts)
+    token = news = None
+    for at, write in reversed(list(enumerate(writes))):
+        if "news" in verdicts[at] or write.token != token or not verdicts[at]["stored"]:
+            token, news = write.token, verdicts[at].get("news")
+        elif b'"name":' in write.text:
+            shared[at] = {**verdicts[at], "news": news}
+    return shared
 
 
 def _is_signal_wait(report: Report) -> bool:

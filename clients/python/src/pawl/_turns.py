@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import heapq
 
 #: asyncio can't say when it is idle. Each level of nested tasks needs about three turns to get from one step to the next.
 IDLE_TURNS = 32
@@ -15,7 +16,8 @@ async def until_loop_idle() -> None:
 
 class Turns:
     def __init__(self) -> None:
-        self._waiting: dict[int, asyncio.Future[None]] = {}
+        #: A heap. No two outcomes have the same position.
+        self._waiting: list[tuple[int, asyncio.Future[None]]] = []
         self._passed = 0
         self._is_straight = True
         self._usher: asyncio.Task[None] | None = None
@@ -30,7 +32,8 @@ class Turns:
         self._passed += 1
         if self._is_straight:
             return
-        turn = self._waiting[position] = asyncio.get_running_loop().create_future()
+        turn = asyncio.get_running_loop().create_future()
+        heapq.heappush(self._waiting, (position, turn))
         self._usher = self._usher or asyncio.create_task(self._call_each())
         await turn
 
@@ -38,7 +41,7 @@ class Turns:
         try:
             await until_loop_idle()
             while self._waiting:
-                if not (turn := self._waiting.pop(min(self._waiting))).done():
+                if not (turn := heapq.heappop(self._waiting)[1]).done():
                     turn.set_result(None)
                     await until_loop_idle()
         finally:

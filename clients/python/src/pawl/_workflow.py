@@ -7,6 +7,7 @@ order. The attempt ends once the handler can only wait. In a thread, the work ru
 from __future__ import annotations
 
 import asyncio
+import heapq
 import inspect
 import json
 import logging
@@ -78,6 +79,10 @@ class _Try(Flight):
         self.task: asyncio.Future[Any] | None = None
         self.is_running = True
 
+    def __lt__(self, other: _Try) -> bool:
+        """The try that may take longest comes first."""
+        return self.timeout_at > other.timeout_at
+
     def timeout_error(self) -> TimeoutError:
         return TimeoutError(f"timed out after {self.policy.timeout_ms} ms")
 
@@ -112,6 +117,8 @@ class WorkflowSteps(Steps):
         self._changed: asyncio.Event | None = None
         self._unwound: list[object] = []
         self._covered_until = attempt.deadline
+        #: A heap, which may still have tries that have ended.
+        self._tries: list[_Try] = []
         self._is_handed_back = False
         #: The position after the newest outcome that the handler has got.
         self._given = 0
@@ -318,8 +325,8 @@ class WorkflowSteps(Steps):
             outcome = await (self._inline if blocks else self._in_background)(label, begin, is_reaction)
         if not blocks:
             # A task that will ask for an open call must get to run, or cancelling it would stop nothing.
-            is_alone = not any(each[0] in WORK and each not in calls.after for each in self._waits)
-            await self._turns.wait(outcome["position"], is_alone and current_branch() is self._attempt._branch)
+            is_root = current_branch() is self._attempt._branch
+            await self._turns.wait(outcome["position"], is_root and not any(each[0] in WORK and each not in calls.after for each in self._waits))
             if self._attempt._has_returned:
                 self._drop(blocks)
         self._raise_if_over()
@@ -452,6 +459,8 @@ class WorkflowSteps(Steps):
     def _flying(self, flight: Flight) -> Iterator[None]:
         with self._lock:
             self._flights.add(flight)
+            if isinstance(flight, _Try):
+                heapq.heappush(self._tries, flight)
         try:
             yield
         finally:
@@ -572,7 +581,8 @@ class WorkflowSteps(Steps):
         is_cut_short = is_timeout or (own.task is not None and own.task.cancelled())
         error, is_unknown = own.timeout_error() if is_timeout else error, is_cut_short or before.get("unknown", False)
         tries, for_ms = own.policy.after_failure(before.get("tries", 0), error)
-        if for_ms is None or self._attempt._is_at_most_once or ("step", own.name) in {*self._calls.stopped, *self._held.cancelled}:
+        is_unwanted = ("step", own.name) in self._calls.stopped or ("step", own.name) in self._held.cancelled
+        if for_ms is None or self._attempt._is_at_most_once or is_unwanted:
             return {"value": error_text(error, max(1, tries), is_unknown), "failed": True}
         if self._plain is not None:
             self._plain.errors[own.name], for_ms = error, WAIT_MAX_MS
@@ -585,12 +595,19 @@ class WorkflowSteps(Steps):
     def _running_tries(self) -> list[_Try]:
         return [each for each in self._in_flight() if isinstance(each, _Try) and each.is_running]
 
+    def _last_timeout(self) -> float | None:
+        """When the running try that may take longest times out, if one is running."""
+        with self._lock:
+            while self._tries and not (self._tries[0].is_running and self._tries[0] in self._flights):
+                heapq.heappop(self._tries)
+            return self._tries[0].timeout_at if self._tries else None
+
     def _renew_deadline(self) -> None:
         if self._plain is not None:
             return
-        ends = [each.timeout_at for each in self._running_tries()]
-        self._attempt._overrun = OVERRUN_SECONDS + SLACK_SECONDS if ends else 0
-        self._attempt.deadline = max(ends, default=time.monotonic() + self._job.timeout_ms / 1000)
+        end = self._last_timeout()
+        self._attempt._overrun = 0 if end is None else OVERRUN_SECONDS + SLACK_SECONDS
+        self._attempt.deadline = time.monotonic() + self._job.timeout_ms / 1000 if end is None else end
 
     def seconds_left(self) -> float:
         own = enclosing.get()
@@ -615,7 +632,7 @@ class WorkflowSteps(Steps):
 
     def _sync_fields(self) -> dict[str, Any]:
         now = time.monotonic()
-        until = max([now + self._job.timeout_ms / 1000, *(each.timeout_at for each in self._running_tries())])
+        until = max(now + self._job.timeout_ms / 1000, self._last_timeout() or now)
         self._covered_until = max(self._covered_until, until)
         option = {"stop_on_failure": True} if self._stops_on_failure else {}
         return {"seen": len(self._stored), "timeout_ms": round((until - now) * 1000), **option}
@@ -631,7 +648,7 @@ class WorkflowSteps(Steps):
             if "value" in write and "kind" not in write:
                 self._regain_retries()
             news, write = answer.news, {}
-            # Of the writes that share a request, only the last one gets the news.
+            # A write that shares a request may get no news.
             if news and self._hear(news):
                 return news
 
@@ -689,11 +706,10 @@ class WorkflowSteps(Steps):
             while True:
                 self._changed.clear()
                 self._held.release(with_reactions=False)
-                asked = {label for label, outcome in self._pending.items() if not outcome.done()} | self._held.cancelled
-                awaited = [wait for label, wait in self._waits.items() if label in asked]
-                is_stopping = not self._calls.stopped.keys().isdisjoint(self._pending)
+                awaited = [wait for label, wait in self._waits.items() if self._is_awaited(label)]
+                is_stopping = not self._calls.stopped.keys().isdisjoint(self._pending.keys())
                 is_timed = awaited or self._ending or self._is_handed_back or self._held.waiting or is_stopping
-                if not self._running_tries():
+                if self._last_timeout() is None:
                     # This leaves time to suspend instead of timing out.
                     self._attempt._overrun = SLACK_SECONDS if awaited else 0
                 if is_timed and not self._flights:
@@ -722,6 +738,9 @@ class WorkflowSteps(Steps):
                 finally:
                     if timer is not None:
                         timer.cancel()
+
+    def _is_awaited(self, label: Label) -> bool:
+        return label in self._held.cancelled or (label in self._pending and not self._pending[label].done())
 
     def _idle_ending(self, root: asyncio.Task[Any]) -> dict[str, Any] | None:
         """How the attempt ends while no step is in flight, or None if the handler may still go on."""
