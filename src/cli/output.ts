@@ -5,9 +5,9 @@
 //      printed as it is, it obeys line ends, tabs and colours; what goes to a file or another program is untouched.
 
 import { styleText } from "node:util";
-import Table from "cli-table3";
 import type { System } from "../system.ts";
 import { fittedLines } from "./format/fit-table.ts";
+import { GAP, widthOf } from "./format/table-layout.ts";
 import { ownTime, timesFor } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 import { CONTROL, named, plainText } from "../base/plain-text.ts";
@@ -59,16 +59,13 @@ export function writeJobOutput(sink: Sink, text: string): void {
   if (sink.isTTY === true && text.includes("\u001b")) sink.write("\u001b[0m");
 }
 
-const noBorders = {
-  "top": "", "top-mid": "", "top-left": "", "top-right": "", "bottom": "", "bottom-mid": "", "bottom-left": "", "bottom-right": "",
-  "left": "", "left-mid": "", "mid": "", "mid-mid": "", "right": "", "right-mid": "", "middle": "  ",
-};
-
 /** Rows under heads, without borders, as lines. Cells must be plain (O2); they may be painted. */
 export function tableLines(paint: Paint, head: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  const table = new Table({ chars: noBorders, style: { "padding-left": 0, "padding-right": 0, head: [], border: [] } });
-  table.push(head.map((cell) => paint("bold", cell)), ...rows.map((row) => [...row]));
-  return table.toString().split("\n").map((line) => line.trimEnd());
+  const all = [head.map((cell) => paint("bold", cell)), ...rows];
+  const widths: number[] = [];
+  for (const row of all) for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 1, widthOf(cell));
+  const padded = (cell: string, at: number): string => cell + " ".repeat((widths[at] ?? 0) - widthOf(cell) + GAP);
+  return all.map((row) => row.map(padded).join("").trimEnd());
 }
 
 const styleOfStatus: Readonly<Record<string, Style>> = {

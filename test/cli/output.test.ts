@@ -41,6 +41,12 @@ test("columns stand under their heads, painted or not", () => {
   assert.deepEqual(lines, ["A          LONG", "wide cell  x", "y          z"]);
 });
 
+test("a table for a pipe has room for wide characters, and for any number of rows", () => {
+  const unpainted = (_: unknown, text: string): string => text;
+  assert.deepEqual(tableLines(unpainted, ["A", "B"], [["日本", "x"], ["é", ""]]), ["A     B", "日本  x", "é"]);
+  assert.equal(tableLines(unpainted, ["A"], Array.from({ length: 200_000 }, () => ["x"])).length, 200_001);
+});
+
 test("executions as a table, as JSON, and painted on a terminal", async (t) => {
   const server = await fakeServer(t, { "GET /api/v1/executions": { body: [execution, range] } });
   const argv = ["execution", "ls", "--job", "report", "--status", "queued"];
