@@ -43,6 +43,10 @@ export const answerLimits = {
   /** How many unfinished sorts a node saves, and how many requests one sorted page may take. */
   sortsKeptMax: 64,
   sortRoundsMax: 2_000,
+  /** Each scan of a sorted list keeps this many times the positions of its last, up to a maximum. They serve pages only for so long. */
+  readAheadGrowth: 16,
+  readAheadMax: 16_000,
+  readAheadKeptMs: 10_000,
   suggestionsDefault: 20,
   previewSampleMax: 10,
   /** How many searches (by prefix, label or text) are cached, and how many parts of the job table can have cached matches. */

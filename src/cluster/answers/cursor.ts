@@ -7,7 +7,7 @@ const places: Readonly<Record<string, RegExp>> = {
   e: /^.{1,256}$/s, f: /^(?:\d{1,16}\.){2}\d{1,16}$/, g: /^(?:\d{1,16}\.){2}.{1,256}$/s, h: /^\d{1,16}(?:\.\d{1,16})?$/,
   // A sort has its scan, round and last job. A count of runs has its last ordinal and the list's cursor.
   s: /^\d{1,10}\/\d{1,10}\/[^/]{0,320}$/, c: /^\d{1,16}\/[^/]+$/,
-  // Dead letters by time have their last one.
+  // Dead letters by time have their last one, after the id of what was read ahead.
   t: /^.{1,320}$/s,
   // A wide search has the hashes of its exact matches, and the list's cursor.
   k: /^[\da-z.]{1,64}\/.*$/s,

@@ -26,6 +26,7 @@ import type { Caller, Read, Slices } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 import { findSpec } from "./namespaces/visibility.ts";
 import { specMatcher } from "./search/jobmatch.ts";
+import type { ReadAhead } from "./search/read-ahead.ts";
 import { Shortlist } from "./search/shortlist.ts";
 import { byTime, timePositionIn, timePositionText, type Position } from "./search/time-order.ts";
 import { cursorOf } from "./cursor.ts";
@@ -52,6 +53,7 @@ type Parts = {
   readonly cold: ColdPages;
   readonly slices: Slices;
   readonly kept: KeptCounts;
+  readonly ahead: ReadAhead;
   readonly retentionDays: () => number;
 };
 
@@ -65,15 +67,17 @@ export class FollowUps {
   private readonly cold: ColdPages;
   private readonly slices: Slices;
   private readonly kept: KeptCounts;
+  private readonly ahead: ReadAhead;
   private readonly retentionDays: () => number;
   private readonly summaries = new Kept<string, { readonly changes: number; readonly summary: FailureSummary }>(SUMMARIES_KEPT);
   private isCounting = false;
 
-  constructor({ state, cold, slices, kept, retentionDays }: Parts) {
+  constructor({ state, cold, slices, kept, ahead, retentionDays }: Parts) {
     this.state = state;
     this.cold = cold;
     this.slices = slices;
     this.kept = kept;
+    this.ahead = ahead;
     this.retentionDays = retentionDays;
   }
 
@@ -111,29 +115,57 @@ export class FollowUps {
     return after === undefined ? { items } : { items, cursor: after };
   }
 
-  /** Each page goes through all dead letters. `sign` is -1 for the newest first. */
+  /** `sign` is -1 for the newest first. */
   async lettersByTime(read: Read, filter: DeadLetterQuery, sign: number, limit: number, cursor?: string): Promise<Page<DeadLetterView>> {
     const [, place] = cursorOf(cursor, "t");
-    const last = place === undefined ? undefined : timePositionIn(place);
+    const [, aheadId = "", after = place] = /^(\d{1,10})\/(.+)$/s.exec(place ?? "") ?? [];
+    const last = after === undefined ? undefined : timePositionIn(after);
     if ((await this.count(placesOf(filter), read.caller)) === 0) return { items: [] };
-    const first = new Shortlist<Position & { readonly match: Match }>(limit, (a, b) => sign * byTime(a, b));
+    const placeAt = (position: string): string => JSON.stringify([sign, position, filter]);
+    const isAhead = after !== undefined && supports(this.state, "lettersAhead");
+    const source = isAhead ? this.ahead.take(aheadId, placeAt(after), limit) : { size: limit };
+    const whole = this.slices.begin(Number.POSITIVE_INFINITY, read.caller);
+    const scanned = source.positions === undefined ? await this.firstByTime(whole, filter, sign, source.size, last) : undefined;
+    const positions = source.positions ?? scanned?.items ?? [];
+    const items = await this.showAll(whole, positions.slice(0, limit), filter);
+    if (positions.length <= limit && scanned?.isMore !== true) return { items };
+    const end = timePositionText(positions[limit - 1] as Position);
+    if (source.size === limit) return { items, cursor: `t:${end}` };
+    return { items, cursor: `t:${this.ahead.keep(placeAt(end), { ...source, positions: positions.slice(limit) })}/${end}` };
+  }
+
+  /** Goes through all dead letters. */
+  private async firstByTime(
+    read: Read,
+    filter: DeadLetterQuery,
+    sign: number,
+    size: number,
+    last: Position | undefined,
+  ): Promise<Shortlist<Position>> {
+    const first = new Shortlist<Position>(size, (a, b) => sign * byTime(a, b));
     const offer = (match: Match): boolean => {
-      const position = { id: match.jobId, rank: match.row.endedAtMs, turn: match.row.ordinal, job: 0, match };
+      const position = positionOf(match);
       if (last === undefined || sign * byTime(position, last) > 0) first.add(position);
       return true;
     };
-    const whole = this.slices.begin(Number.POSITIVE_INFINITY, read.caller);
-    for (let after: string | undefined = ""; after !== undefined;) after = await this.each(whole, filter, after, offer);
+    for (let after: string | undefined = ""; after !== undefined;) after = await this.each(read, filter, after, offer);
+    return first;
+  }
+
+  /** Leaves out those that have changed their position since the scan, or no longer match. */
+  private async showAll(read: Read, positions: readonly Position[], filter: DeadLetterQuery): Promise<DeadLetterView[]> {
+    const [left, matchOf] = [positions.values(), this.matcher(filter)];
     const items: DeadLetterView[] = [];
-    let next = "";
-    await whole.run(() => {
-      const position = first.items.shift();
+    await read.run(() => {
+      const position = left.next().value;
       if (position === undefined) return true;
-      next = `t:${timePositionText(position)}`;
-      for (const letter of this.show(position.match, filter)) items.push({ ...letter, cursor: next });
+      const row = findDeadLetter(this.state, position.id);
+      const match = row && matchOf(position.id, row);
+      if (match === undefined || byTime(positionOf(match), position) !== 0) return false;
+      for (const letter of this.show(match, filter)) items.push({ ...letter, cursor: `t:${timePositionText(position)}` });
       return false;
     });
-    return first.isMore ? { items, cursor: next } : { items };
+    return items;
   }
 
   async failures(filter: DeadLetterQuery, isByType = false, caller?: Caller): Promise<FailureSummary> {
@@ -283,6 +315,10 @@ export class FollowUps {
       ...deliveryOf(state, job, alert),
     };
   }
+}
+
+function positionOf({ jobId, row }: Match): Position {
+  return { id: jobId, rank: row.endedAtMs, turn: row.ordinal, job: 0 };
 }
 
 /** `namespace` is what was asked for, and `namespaces` what the caller may see. */

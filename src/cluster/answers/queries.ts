@@ -76,6 +76,7 @@ import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effe
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./families/family-views.ts";
 import { currentSequence } from "../../jobs/apply/continued-runs.ts";
+import { ReadAhead } from "./search/read-ahead.ts";
 
 type JobQuery = Extract<Query, { kind: "job" }>;
 /** What a node answers from its state and history, without asking other members. */
@@ -130,7 +131,7 @@ export class Queries {
     this.jobs = new JobList(state, history, cold);
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
     this.executions = new ExecutionList(state, history, this.owners, new RunIndex({ state, history, cold, jobs: this.jobs }));
-    this.followUps = new FollowUps({ state, cold, slices: this.slices, kept, retentionDays });
+    this.followUps = new FollowUps({ state, cold, slices: this.slices, kept, ahead: new ReadAhead(system), retentionDays });
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
     this.jobTypes = new JobTypeCounts(state, kept, this.slices);
     this.progress = new ProgressBoard(state, system);

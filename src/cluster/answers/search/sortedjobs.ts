@@ -1,5 +1,5 @@
-// Sorts jobs without an index. Each page scans all matches, and keeps only the first ones after the previous page's last job.
-// Only finished jobs in the order of time have a shortcut (time-order.ts).
+// Sorts jobs without an index. A scan goes through all matches, and keeps only the first ones after the previous page's last job.
+// It can serve many pages (read-ahead.ts). Only finished jobs in the order of time have a shortcut (time-order.ts).
 // (O1) A page has no jobs until its scan is complete. A scan that runs out of time is saved, and the empty page's cursor names it. A node
 //      that doesn't have that scan starts it again, so a cursor works on every node.
 
@@ -14,14 +14,16 @@ import { includesDeleted, JobScan } from "../../../jobs/views/jobscan.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { cursorOf, invalidCursor } from "../cursor.ts";
-import { AFTER_TABLE, hookCharsOf, type JobList, type JobSink } from "../joblist.ts";
+import { AFTER_TABLE, hookCharsOf, mayHaveEnded, type JobList, type JobSink } from "../joblist.ts";
 import type { Slices } from "../slices.ts";
+import { ReadAhead, type Ahead } from "./read-ahead.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
 import { byTime, hasZones, timePositionIn, timePositionText, TimeSearch, type Position } from "./time-order.ts";
 
 /** `cursor` is undefined once `sink` has had all its jobs. `finished` then looks for those that it doesn't take. */
 type Scan = {
   readonly first: Shortlist<Position>;
+  readonly size: number;
   readonly sink: JobSink;
   readonly finished?: Generator<void, void>;
   cursor: string | undefined;
@@ -34,8 +36,10 @@ export class SortedJobs {
   private readonly slices: Slices;
   private readonly system: Pick<System, "random">;
   private readonly unfinished = new Kept<string, Scan>(limits.sortsKeptMax);
+  private readonly ahead: ReadAhead;
 
-  constructor(state: State, jobs: JobList, slices: Slices, system: Pick<System, "random">) {
+  constructor(state: State, jobs: JobList, slices: Slices, system: Pick<System, "random" | "monotonicMs">) {
+    this.ahead = new ReadAhead(system);
     this.state = state;
     this.jobs = jobs;
     this.slices = slices;
@@ -45,24 +49,33 @@ export class SortedJobs {
   async page(sort: JobSort, { filter, limit, cursor }: SortQuery): Promise<Page<JobView>> {
     const [part, place = "0/0/"] = cursorOf(cursor, "s", ...(isByNextRun(sort) ? ["n", "f", "g", "e"] : []));
     if (part !== "s") return this.jobs.page(this.slices.begin(), filter, limit, cursor);
-    const [given, round, after = ""] = place.split("/");
+    const [given = "", round, after = ""] = place.split("/");
     if (Number(round) >= limits.sortRoundsMax) throw new PawlError("unprocessable", "sort: too many jobs; add a filter", { field: "sort" });
+    const isAhead = after !== "" && this.readsAhead(sort, filter);
+    const source = isAhead ? this.ahead.take(given, placeIn(sort, after, filter), limit) : { size: limit };
+    const { positions, size } = source;
+    if (positions !== undefined) return this.pageOf(sort, { ...source, positions }, true, filter, limit);
     const scanId = round === "0" ? String(Math.floor(this.system.random() * 2 ** 32)) : given;
-    const key = JSON.stringify([scanId, sort, after, { ...filter, nowMs: undefined }]);
-    const scan = this.unfinished.get(key) ?? this.begin(sort, filter, limit, positionIn(after, sort));
+    const key = `${scanId} ${placeIn(sort, after, filter)}`;
+    const scan = this.unfinished.get(key) ?? this.begin(sort, filter, size, positionIn(after, sort));
     this.unfinished.forget(key);
     const read = this.slices.begin(limits.surveySpendMs);
     const { finished } = scan;
     scan.cursor &&= await this.jobs.scan(read, filter, scan.cursor, scan.sink);
     const isComplete = scan.cursor === undefined && (finished === undefined || (await read.run(() => finished.next().done === true)));
-    if (isComplete) return this.pageOf(sort, scan.first, filter, limit);
+    if (isComplete) return this.pageOf(sort, { positions: scan.first.items, size: scan.size }, scan.first.isMore, filter, limit);
     this.unfinished.add(key, scan);
     return { items: [], cursor: `s:${scanId}/${Number(round) + 1}/${after}` };
   }
 
-  private begin(sort: JobSort, filter: JobFilter, limit: number, after: Position | undefined): Scan {
-    const first = new Shortlist(limit, orderOf(sort));
-    const scan = { first, sink: this.sinkFor(sort, after, first), cursor: "n:0" };
+  /** Next runs change too often to be kept, and a page of finished jobs by time needs no whole scan. */
+  private readsAhead(sort: JobSort, filter: JobFilter): boolean {
+    return isByName(sort) || (isByTime(sort) && !(filter.status !== undefined && mayHaveEnded(filter) && hasZones(this.state)));
+  }
+
+  private begin(sort: JobSort, filter: JobFilter, size: number, after: Position | undefined): Scan {
+    const first = new Shortlist(size, orderOf(sort));
+    const scan = { first, size, sink: this.sinkFor(sort, after, first), cursor: "n:0" };
     if (!isByTime(sort) || !hasZones(this.state)) return scan;
     const search = new TimeSearch(this.state, this.jobs, filter, { sign: sort === "time" ? 1 : -1, after, first });
     return { ...scan, sink: { active: scan.sink.active }, finished: search.steps() };
@@ -101,13 +114,16 @@ export class SortedJobs {
     };
   }
 
-  private async pageOf(sort: JobSort, first: Shortlist<Position>, filter: JobFilter, limit: number): Promise<Page<JobView>> {
-    const positions = first.items.slice(0, limit);
+  private async pageOf(sort: JobSort, found: Ahead, isMore: boolean, filter: JobFilter, limit: number): Promise<Page<JobView>> {
+    const positions = found.positions.slice(0, limit);
     const { items, cutAt } = await this.show(positions, filter);
     // A job may have run since the scan saw it.
     if (isByNextRun(sort)) items.sort((a, b) => ascending(rankOf(sort, nextRunOf(a)), rankOf(sort, nextRunOf(b))));
-    if (cutAt !== undefined || first.isMore || first.items.length > limit) {
-      return { items, cursor: cursorAfter(cutAt ?? (positions.at(-1) as Position)) };
+    if (cutAt !== undefined || isMore || found.positions.length > limit) {
+      const last = cutAt ?? (positions.at(-1) as Position);
+      const ahead = { ...found, positions: found.positions.slice(positions.indexOf(last) + 1) };
+      const id = found.size > limit ? this.ahead.keep(placeIn(sort, positionText(last), filter), ahead) : "0";
+      return { items, cursor: cursorAfter(last, id) };
     }
     if (!isByNextRun(sort)) return { items };
     // Finished jobs have no next run, so they follow in their usual order.
@@ -144,10 +160,18 @@ export class SortedJobs {
   }
 }
 
-function cursorAfter(position: Position): string {
+function cursorAfter(position: Position, aheadId = "0"): string {
+  return `s:${aheadId}/0/${positionText(position)}`;
+}
+
+function positionText(position: Position): string {
   const { id, rank, job, turn } = position;
-  if (turn !== undefined) return `s:0/0/${timePositionText(position)}`;
-  return `s:0/0/${id === "" ? `${rank}_${job}` : job === 0 ? id : `${id}!${job}`}`;
+  if (turn !== undefined) return timePositionText(position);
+  return id === "" ? `${rank}_${job}` : job === 0 ? id : `${id}!${job}`;
+}
+
+function placeIn(sort: JobSort, after: string, filter: JobFilter): string {
+  return JSON.stringify([sort, after, { ...filter, nowMs: undefined }]);
 }
 
 function isByName(sort: JobSort): boolean {
