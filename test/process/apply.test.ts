@@ -154,6 +154,40 @@ async function chains(project: Project): Promise<void> {
   assert.match(await project.apply(1, "--yes"), /would depend on itself[^]*needs the job nowhere, which doesn't exist/);
 }
 
+function chainOf(prefix: string, length: number, more: object = {}): object[] {
+  const link = (at: number): object => (at === 0 ? yearly(`${prefix}0`) : after(`${prefix}${at}`, `${prefix}${at - 1}`));
+  return Array.from({ length }, (_, at) => ({ ...link(at), ...more }));
+}
+
+async function longChain(project: Project, t: TestContext): Promise<void> {
+  const requests = await project.watchSteps(t);
+  project.has(...chainOf("long", 100));
+  assert.match(await project.apply(0, "--yes"), /Applied 100 changes/);
+  project.has(...chainOf("long", 1));
+  assert.match(await project.apply(0, "--yes", "--prune=100"), /Applied 99 changes/);
+  assert.deepEqual(requests, [100, 99]);
+}
+
+async function stepsOutOfOrder(project: Project, t: TestContext): Promise<void> {
+  await project.watchSteps(t, "reversed");
+  project.has(...chainOf("back", 4), yearly("back-root"));
+  assert.doesNotMatch(await project.apply(0, "--yes"), /planning again/);
+  project.has(...chainOf("back", 4).with(0, after("back0", "back-root")), yearly("back-root"));
+  assert.doesNotMatch(await project.apply(0, "--yes"), /planning again/);
+  await project.apply(0, "--check");
+  project.has(yearly("back-root"));
+  assert.match(await project.apply(0, "--yes", "--prune=4"), /Applied 4 changes/);
+}
+
+async function takenUpstream(project: Project): Promise<void> {
+  const { client } = project;
+  project.has(...chainOf("taken", 3));
+  const take = (): Promise<string> =>
+    client.jobs.submit({ job_id: "taken0", job_type: "noop", schedule: { cron: "0 0 2 2 *" } }).then(() => "y");
+  assert.equal((await project.applyAsked(take)).code, 1);
+  for (const jobId of ["taken1", "taken2"]) await assert.rejects(client.jobs.get(jobId), { code: "not_found" });
+}
+
 async function oneShotsAndSecrets(project: Project): Promise<void> {
   const { client } = project;
   project.has({ job_id: "migrate", job_type: "noop", schedule_time: "2020-01-01T00:00:00Z" });
@@ -273,6 +307,9 @@ test("pawl apply", async (t) => {
   await t.test("leaves alone what others made", () => ownership(project("owning")));
   await t.test("prunes only when told to, within bounds, and not if a file is broken", () => pruning(project("pruning")));
   await t.test("replaces a job whose depends_on changed, with those after it", () => chains(project("chains")));
+  await t.test("creates a long chain with one request, and prunes it with one", (own) => longChain(project("long"), own));
+  await t.test("H25i: sends again the steps of a chain that came too early", (own) => stepsOutOfOrder(project("backward"), own));
+  await t.test("H25i: lets no job follow a stranger that took its upstream job's id", () => takenUpstream(project("taken")));
   await t.test("treats a finished one-off as applied, and requires secrets", () => oneShotsAndSecrets(project("once")));
   await t.test("reads a crontab", () => crontab(project("cron")));
   await t.test("H25f: plans again after others, and doesn't apply an older commit", () => concurrentChanges(project("racing")));

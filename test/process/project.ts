@@ -1,8 +1,13 @@
 // A folder of job files, with helpers that apply it to a real node.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
+import { json } from "node:stream/consumers";
+import type { TestContext } from "node:test";
 import { run } from "../../src/cli/program.ts";
 import type { Client } from "../../src/client/index.ts";
 import { realSystem } from "../../src/system.ts";
@@ -76,6 +81,27 @@ export class Project {
     const none = (): void => undefined;
     const io = { stdout: sink, stderr: sink, env: { HOME: "/nonexistent", ...this.env }, system: realSystem, input };
     return { code: await run(["apply", this.path, ...flags], io, { onSignal: none, onInputEnd: none, exitNow: none }), said };
+  }
+
+  /** Puts a proxy before the node. The list gets the size of each request with steps. */
+  async watchSteps(t: TestContext, order?: "reversed"): Promise<number[]> {
+    const [api, sizes] = [this.env["PAWL_SERVER"], [] as number[]];
+    const server = createServer(async (request, response) => {
+      const { url = "", method = "GET" } = request;
+      const body = method === "GET" ? undefined : ((await json(request)) as { items: unknown[] });
+      const items = url.endsWith("/steps") ? body?.items : undefined;
+      if (items !== undefined) sizes.push(items.length);
+      if (order === "reversed") items?.reverse();
+      const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+      const answer = await fetch(api + url, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+      const said = (await answer.json()) as { failed?: { at: number }[] };
+      if (order === "reversed" && items !== undefined) for (const each of said.failed ?? []) each.at = items.length - 1 - each.at;
+      response.writeHead(answer.status, { "content-type": "application/json" }).end(JSON.stringify(said));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    t.after(() => void server.close());
+    this.env["PAWL_SERVER"] = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return sizes;
   }
 
   /** Installs a fake `git` that reports a single commit. `digit` determines the commit's hash, and `seconds` is its timestamp. */

@@ -77,7 +77,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
         const context = { backend, caller, set: param("apply_name"), mayAdopt: adopt, nowMs: system.wallMs() };
         const keyless = { ...origin, key: undefined, bodyHash: undefined };
         const errors = await Promise.all(
-          (await examine(context, items)).map(async (each) => {
+          withUpstreamsChecked(await examine(context, items), items).map(async (each) => {
             const error = "error" in each ? each.error : await refusalOf(applyItem(context, each, apply, keyless));
             return error === undefined ? [] : [{ at: each.at, error: presentError(error) }];
           }),
@@ -140,6 +140,18 @@ export async function examine<Item extends ApplyItem>(context: ApplyContext, ite
     }
   }
   return examined;
+}
+
+/** A job that was planned to follow a new one must not follow another that has taken its id since. */
+function withUpstreamsChecked(examined: readonly Examined<ApplyStepItem>[], items: readonly ApplyStepItem[]): Examined<ApplyStepItem>[] {
+  const refused = examined.filter((each) => "error" in each || each.item.fingerprint !== each.standing.fingerprint);
+  const ids = new Set(refused.flatMap(({ at }) => (items[at]?.kind === "job" ? items[at].name : [])));
+  return examined.map((each) => {
+    const schedule = "error" in each || each.decision.plan.action !== "create" ? undefined : each.wanted?.spec?.schedule;
+    const upstream = schedule?.kind === "after" ? schedule.upstreams.find(({ jobId }) => ids.has(jobId)) : undefined;
+    if (upstream === undefined) return each;
+    return { at: each.at, error: new PawlError("conflict", `job ${upstream.jobId} changed after the plan; plan again`) };
+  });
 }
 
 const itemErrorCodes: readonly string[] = ["exists", "forbidden", "invalid", "unprocessable"];

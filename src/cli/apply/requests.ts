@@ -25,7 +25,7 @@ export function sendInBatches<Item extends NamedItem>(
   return forEachLimited(batchesOf(items), limits.applyRequestsAtOnce, send);
 }
 
-function* batchesOf<Item extends NamedItem>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {
+export function* batchesOf<Item extends NamedItem>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {
   let batch: Item[] = [];
   let [chars, keys] = [0, ENVELOPE_KEYS];
   for (const item of items) {
