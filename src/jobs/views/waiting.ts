@@ -34,6 +34,7 @@ import type { StoredHalt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { Blocker, WaitingFor, WaitReason } from "../views.ts";
+import { otherNodeWait } from "./last-attempts.ts";
 import { listedNodes } from "./nodes.ts";
 import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
@@ -96,7 +97,8 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const room = live.kindOf(slot) === runKind.waiting ? roomWait(state, shared.space) : undefined;
   if (room !== undefined) return room;
   const abilities = requiredAbilities(state, slot);
-  const wait = sharedWait(state, job, { ...needsOf(state, slot), needsSteps: live.needsSteps(slot), abilities });
+  const needs = { ...needsOf(state, slot), needsSteps: live.needsSteps(slot), abilities };
+  const wait = sharedWait(state, job, needs) ?? otherNodeWait(state, slot, needs, () => eligibleNodes(state, needs));
   if (wait !== undefined || !isSuspect(state, slot)) return wait;
   const text = `waits for its turn: it was lost with its node ${lostNodesOf(state, slot)} times, and such runs are retried apart`;
   return { reason: "slot", text };
