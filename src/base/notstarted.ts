@@ -35,3 +35,15 @@ export function whyUnsent({ attempt, losses, error = "" }: RunCounts): string | 
   if (attempt === losses && REFUSED_BY_WORKER.test(error)) return error;
   return HELD_BACK.some((form) => form.test(error)) ? error : undefined;
 }
+
+const REFUSED_BY_GUARD = /^(?:on the worker \S+ )?(?:\S+ has an address that )?HTTP jobs may not reach/;
+
+/** Whether an HTTP job's attempt ended with this error because its node didn't even try to connect. */
+export function wasNeverTried(error: string): boolean {
+  return REFUSED_BY_GUARD.test(error) || HELD_BACK.some((form) => form.test(error));
+}
+
+/** Whether an HTTP job's error is what a proxy answers while the application behind it restarts. */
+export function isUnavailable(error: string): boolean {
+  return /^HTTP 50[23]\b/.test(error);
+}

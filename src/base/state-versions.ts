@@ -151,6 +151,12 @@ export const introducedIn = {
   lettersAhead: 8,
   /** A cancelled job whose attempt completes counts as completed, and a paused job's queued run doesn't start. */
   promptStops: 8,
+  /** A request that has gone unanswered for a while takes no slot. */
+  freedSlots: 8,
+  /** A one-off HTTP job without a retry policy waits for its target, and keeps its place in its key's order. */
+  defaultTargetWaits: 8,
+  /** A run that has never sent a request takes its job's new definition. */
+  correctedRequests: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

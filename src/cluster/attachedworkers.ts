@@ -181,7 +181,8 @@ export class AttachedWorkers {
     else if (message.kind !== "join") this.say(hello.node, message);
     else {
       const { cluster: _, ...about } = hello;
-      const offer = supports(this.behind()?.replica.state ?? 0, "shellUsers") ? about.offer : { ...about.offer, shellUser: undefined };
+      const older = { ...about.offer, shellUser: undefined, freesSlots: undefined };
+      const offer = supports(this.behind()?.replica.state ?? 0, "shellUsers") ? about.offer : older;
       this.say(hello.node, { ...about, offer, kind: "attach", connection, newest, known: message.known, held: message.held });
     }
     return true;

@@ -29,6 +29,8 @@ import { runTimes } from "./runtimes.ts";
 import { sessionEndText, type EndedSession } from "./session-ends.ts";
 import { unconfirmedStarts } from "./unconfirmed.ts";
 import { isUnreadable, unreadablePauseMs } from "./unreadable.ts";
+import { isUnavailable } from "../base/notstarted.ts";
+import { waitsWhileUnavailable } from "../jobs/target-waits.ts";
 
 /** What became of results beside verdicts, for as long as who made this lives. `refused`: by whose or which attempt they were of. */
 export class ResultCounts {
@@ -343,13 +345,16 @@ export class LeaderDesk {
         item.retryAtMs = pauseMs === undefined ? 0 : item.endAtMs + pauseMs;
       }
       const isUnsent = item.outcome === resultOutcome.unsent;
+      const isDown = runs && item.outcome === resultOutcome.failed && isUnavailable(item.text);
+      const isWaiting = isDown && waitsWhileUnavailable(this.state, slot);
+      if (isWaiting) item.outcome = resultOutcome.unsent;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
       const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0;
       if (runs && isGivenBack) this.counts.givenBack++;
-      const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
-      const retryAtMs = runs && failed ? this.io.retryAt(slot, nowMs, waitMs) : laterMs;
+      const laterMs = isGivenBack || isWaiting ? this.io.later(waitMs) : 0;
+      const retryAtMs = (runs && (failed || isWaiting) ? this.io.retryAt(slot, nowMs, waitMs) : 0) || laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
       this.shortestRunMs = Math.min(this.shortestRunMs, startAtMs === 0 ? 0 : endAtMs - startAtMs);
       if (runs && item.isNamed) {

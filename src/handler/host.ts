@@ -61,7 +61,7 @@ export type RunOutcome =
       readonly snooze?: Snooze;
       /** It may have run, but its outcome is gone. An at-most-once run ends as unknown. Others start again without using a retry. */
       readonly isLost?: true;
-      /** The request of a job with `wait_for_target` was never sent. */
+      /** An HTTP job's request was never sent. */
       readonly isUnsent?: true;
       readonly deadline?: Deadline;
       /** The command had exited before its attempt was aborted, so this outcome stands. */

@@ -38,6 +38,8 @@ export type WorkerOffer = {
   readonly withdrawn?: readonly string[] | undefined;
   /** As whom it runs commands. Since state version 8. */
   readonly shellUser?: string | undefined;
+  /** Whether it takes more than twice its slots while requests hang (H58). Since state version 8. */
+  readonly freesSlots?: boolean | undefined;
   readonly cpuMilli: number;
   readonly memoryMib: number;
 };

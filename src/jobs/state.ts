@@ -76,6 +76,7 @@ import { Mailboxes } from "./tables/mailboxes.ts";
 import { Ties } from "./tables/ties.ts";
 import { KeptPlaces } from "./tables/kept-places.ts";
 import { FailedNodes } from "./tables/failed-nodes.ts";
+import { Requests } from "./tables/requests.ts";
 
 /** Lanes of the wheel: due jobs and ready executions by priority, then deadlines. */
 export const lane = { jobs: 0, ready: 3, deadline: 6, count: 7 } as const;
@@ -119,6 +120,7 @@ export class State {
   readonly completions: CompletedRuns;
   readonly streaks: Streaks;
   readonly targetWaits: TargetWaits;
+  readonly requests = new Requests();
   readonly keptPlaces: KeptPlaces;
   readonly failedNodes: FailedNodes;
   readonly steps: StepLogs;
@@ -526,6 +528,7 @@ export class State {
       countRunning(this, job, this.classOf(job), 1);
       const node = this.nodes.withSession(live.session[slot] as number);
       if (node) countAt(node, this.classOfLive(slot), 1);
+      this.requests.started(slot, this.classOfLive(slot).jobType);
     }
   }
 

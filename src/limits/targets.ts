@@ -1,4 +1,4 @@
-// Limits for HTTP jobs that wait for an unreachable target (H59).
+// Limits for HTTP jobs whose target hangs (H58) or is unreachable (H59).
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../base/duration.ts";
 
@@ -6,13 +6,22 @@ export const targetLimits = {
   waitMinMs: 1_000,
   waitMaxMs: 365 * DAY_MS,
 
-  // Apply reads these four, so a change needs a new state version.
+  // Apply reads these seven, so a change needs a new state version.
+  /** A request frees its slot once it has gone unanswered for this long. Up to `freedMax` do so on each node. */
+  unansweredMs: 5_000,
+  freedMax: 2_048,
+  /** The wait of a one-off job without a retry policy. */
+  defaultWaitMs: 10 * MINUTE_MS,
   nameMaxChars: 300,
   /** After a request that wasn't sent, a run pauses this long for each attempt that hasn't counted, up to the maximum. */
   pauseStepMs: 1_000,
   pauseMaxMs: MINUTE_MS,
   /** Beyond this many uncounted attempts, the next one gets the same number again. That leaves half of `requeuesMax` for other causes. */
   numberedMax: 5_000,
+
+  /** A request this old makes the leader tell targets apart, for `waryMs`. It is less than a connection may take to time out. */
+  slowMs: 4_000,
+  waryMs: MINUTE_MS,
 
   /** How many unreachable targets a node remembers. Runs for any others keep trying, with the pauses above. */
   targetsMax: 1_000,
@@ -21,6 +30,8 @@ export const targetLimits = {
   probeMaxMs: 45_000,
   /** A node forgets a target that no run has tried for this long. If runs still wait, the leader then sends it one. */
   forgetMs: HOUR_MS,
+  /** The same for a URL in a secret, which may have been corrected. Only a run finds that out. */
+  forgetSecretMs: MINUTE_MS,
   /** How often a node repeats its report, and how long the leader believes one. */
   reportMs: 2_000,
   reportValidMs: 15_000,

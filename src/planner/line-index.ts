@@ -3,6 +3,7 @@
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 //      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
 //      which can start while the jobs before them find no slot (H58), and last attempts that avoid some nodes (H57g).
+//      So do the runs of a target that has enough unanswered requests (H58).
 
 import type { ClassSpec } from "../definition/spec.ts";
 import { needsOf, requiredAbilities } from "../jobs/apply/admission.ts";
@@ -35,7 +36,7 @@ export class LineIndex {
     this.lines = [first, first];
   }
 
-  lineFor(item: number): Line {
+  lineFor(item: number, target?: string): Line {
     const { state } = this;
     const slot = state.liveOfItem(item);
     const job = jobOf(state, item);
@@ -43,11 +44,12 @@ export class LineIndex {
     const isPinned = slot !== 0 && state.live.version[slot] !== state.jobs.revision[job];
     const own = isPinned ? needsOf(state, slot) : shared.spec;
     if (mayUseSpareSlot(state, job, own)) return this.pinnedLine(slot, shared, { ...own, mayUseSpareSlot: true }, job);
+    if (target !== undefined) return this.pinnedLine(slot, shared, { ...own, target }, job);
     if (state.failedNodes.avoidedBy(slot) !== undefined) return this.pinnedLine(slot, shared, own);
     if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
     if (requiredAbilities(state, slot) !== 0) return this.pinnedLine(slot, shared, own);
     if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
-    const needsRunRoom = slot === 0 && mustNotSkip(state, job) && !state.alerts.rows.has(job);
+    const needsRunRoom = needsRoomForRun(state, job, slot);
     const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
     const kind = kindOf(state, job, slot);
     const byClass = this.byClass[kind] as Line[];
@@ -83,18 +85,19 @@ export class LineIndex {
 
   /**
    * Finds or creates a separate line for an execution that uses steps, or whose requirements differ from its job's current ones (L4). Such
-   * a line is freed once it is empty. For an alert that is due, `slot` is 0.
+   * a line is freed once it is empty. For a job that is due, `slot` is 0.
    */
   private pinnedLine(slot: number, shared: ShardClass, own: LineNeeds, job = this.state.live.job[slot] as number): Line {
     const { live, jobs } = this.state;
-    const { jobType, namespace, resources, placement, hasLargeValues, isUntrusted, mayUseSpareSlot: isAlert = false } = own;
+    const { jobType, namespace, resources, placement, hasLargeValues, isUntrusted, target, mayUseSpareSlot: isAlert = false } = own;
     const [needsSteps, needsRoom] = [live.needsSteps(slot), live.kindOf(slot) === runKind.waiting];
     const abilities = requiredAbilities(this.state, slot);
-    const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues} ${isAlert && (slot === 0 ? "due" : "ready")}`;
+    const size = `${resources?.cpuMilli} ${resources?.memoryMib} ${hasLargeValues} ${isAlert}`;
+    const needsRunRoom = needsRoomForRun(this.state, job, slot);
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
     const [kind, avoided] = [kindOf(this.state, job, slot), this.state.failedNodes.avoidedBy(slot)];
     const nodes = `${needsSteps} ${abilities} ${isUntrusted} ${size} ${avoided?.join()} ${where}`;
-    const name = `${jobs.class[job]} ${jobType} ${namespace} ${kind} ${needsRoom} ${nodes}`;
+    const name = `${jobs.class[job]} ${jobType} ${namespace} ${kind} ${slot === 0} ${needsRoom} ${needsRunRoom} ${nodes} ${target}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;
     const created = this.make(
@@ -112,9 +115,11 @@ export class LineIndex {
         abilities,
         mayUseSpareSlot: isAlert,
         avoided,
+        target,
       },
       kind,
       slot !== 0,
+      needsRunRoom,
     );
     created.isOver = true;
     created.pinnedAs = name;
@@ -138,6 +143,10 @@ export class LineIndex {
 export function jobOf(state: State, item: number): number {
   const slot = state.liveOfItem(item);
   return slot === 0 ? item : (state.live.job[slot] as number);
+}
+
+function needsRoomForRun(state: State, job: number, slot: number): boolean {
+  return slot === 0 && mustNotSkip(state, job) && !state.alerts.rows.has(job);
 }
 
 /** `slot` is 0 for a job that is due. */

@@ -108,7 +108,7 @@ export class Lines {
     const { first: place } = line.backlog;
     const item = this.places.item[place] as number;
     if (!this.isDue(item)) return this.leaveFrom(place);
-    if (this.index.lineFor(item) !== line) return this.enter(item);
+    if (this.index.lineFor(item, line.needs.target) !== line) return this.enter(item);
     line.backlog.first = this.places.after[place] as number;
     this.joinKey(line, this.state.keyOf(jobOf(this.state, item)) as KeyId, place, false);
     this.placed(line);
@@ -191,15 +191,15 @@ export class Lines {
   }
 
   /** Adds a due item to the back of its class's line, or to the front with `inFront`. Does nothing if it is already in that line. */
-  enter(item: number, inFront = false): void {
-    let line = this.index.lineFor(item);
+  enter(item: number, inFront = false, target?: string): void {
+    let line = this.index.lineFor(item, target);
     const present = this.places.of(item);
     const key = line.shared.hasKey ? this.state.keyOf(jobOf(this.state, item)) : undefined;
     if (present !== 0 && this.keepsPlace(line, key, present)) return;
     if (present !== 0) {
       this.leaveFrom(present);
       // That may have freed the line.
-      line = this.index.lineFor(item);
+      line = this.index.lineFor(item, target);
     }
     const place = this.places.take(item);
     this.tickets.issue(place, item, inFront);

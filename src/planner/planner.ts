@@ -47,6 +47,8 @@ import { SkipAwareWriter } from "./skips.ts";
 import { takeSlot } from "./spare-slots.ts";
 import { Suspects } from "./suspects.ts";
 import { Targets } from "./targets.ts";
+import { SlowTargets } from "./slow-targets.ts";
+import { isUnanswered, unansweredAt } from "../jobs/unanswered.ts";
 import { planLimits } from "../limits/planning.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import type { Gates } from "./gates.ts";
@@ -119,7 +121,7 @@ export class Planner {
     this.due = due;
     this.writer = new SkipAwareWriter(state, book);
     this.usable = usable;
-    this.targets = new Targets(state, usable, electedAtMs);
+    this.targets = new Targets(state, usable, electedAtMs, new SlowTargets(state, this.reserved, (item) => this.inFlight[item] !== 0));
     this.nodeBreaks = new NodeBreaks(state, this.pools);
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
@@ -158,9 +160,11 @@ export class Planner {
   plan(nowMs: number, monotonicMs: number, budget: number, results?: Uint8Array): Planned | undefined {
     const { rows } = this.state.nodes;
     this.reserved.spareInUse = spareSlotsInUse(this.state);
+    this.reserved.unanswered = unansweredAt(this.state, nowMs);
+    this.targets.begin(nowMs, results);
     this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
     this.nodeBreaks.begin(nowMs);
-    if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results);
+    if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results, nowMs);
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);
     const hasOpenedAll = this.lines.begin((this.nowMs = nowMs));
     this.lines.shares.begin(nowMs, this.lookAgain(monotonicMs) ? limits.parkedLooksMax : 0);
@@ -225,15 +229,16 @@ export class Planner {
   }
 
   /** (P2) A copy of a result in another entry frees a slot twice: apply then finds none, and what was to start in it is queued. */
-  private freeBy(results: Uint8Array): void {
+  private freeBy(results: Uint8Array, nowMs: number): void {
     const { live } = this.state;
     const item = new ResultCursor(results);
     while (item.next()) {
       const slot = live.find(item.sequence);
       if (slot === 0 || live.token[slot] !== item.token || !this.state.occupies(slot)) continue;
       const session = live.session[slot] as number;
-      // An alert in a spare slot frees none for other runs (H58).
+      // An alert in a spare slot frees none for other runs, and nor does a request that has freed its own already (H58).
       if (this.reserved.spareInUse.has(session) && this.state.alerts.rows.has(live.job[slot] as number)) continue;
+      if (this.reserved.unanswered.has(session) && isUnanswered(this.state, slot, nowMs)) continue;
       this.reserved.slot(session, -1);
       this.freed.push(session);
       if (this.lines.hasParked) this.ended.push(live.job[slot] as number);
@@ -250,7 +255,7 @@ export class Planner {
     while (!this.isOut && writer.count - before < budget && item.next()) {
       for (const job of releasedBy(state, item)) {
         const line = this.lines.emptyLineFor(job);
-        if (line === undefined || line.needs.targetWaitMs !== undefined || this.withheld.stopOf(job) !== undefined) continue;
+        if (line === undefined || !this.targets.ignores(line.needs) || this.withheld.stopOf(job) !== undefined) continue;
         const { shared, flow: { share } } = line;
         const isBehind = share.isFair || ((shared.queue.settings ?? shared.own?.settings) !== undefined && share.isOpen);
         this.sinceMs = nowMs;
@@ -369,11 +374,21 @@ export class Planner {
       const tookSpareSlot = this.taken.length > taken && this.pools.free === free;
       if (!isHopeless && !tookSpareSlot) lines.shares.started(from, this.sinceMs);
     } else if (lines.head(line) === item) {
+      const { busyTarget } = this.targets;
+      if (busyTarget !== undefined) return this.waitForAnswers(line, item, busyTarget);
       this.holdForNode(line);
       if (from.share.isFair) from.share.limitedAtMs = nowMs;
       if (this.pools.free > 0 || line.needs.resources !== undefined) this.claims.lacks(line, "node");
     }
     return used;
+  }
+
+  /** The runs behind it may have other targets, so it moves to its target's own line (H58). */
+  private waitForAnswers(line: RunLine, item: number, target: string): 0 {
+    line.claim = undefined;
+    if (line.needs.target === target) return this.holdForNode(line);
+    this.lines.enter(item, false, target);
+    return 0;
   }
 
   /** Whether something that others share is full, paused or claimed: the whole queue waits then, or all with this key. */
@@ -427,6 +442,7 @@ export class Planner {
     const session = takeSlot(this.pools, this.reserved, line, isBarred, slot && countedAttempts(this.state, slot));
     if (session === 0) return 0;
     this.claims.started(line);
+    this.targets.started(line, session);
     this.lines.turns.proposed(line, this.nowMs);
     this.order.started(line, session, this.nowMs);
     this.taken.push(session);
@@ -439,6 +455,7 @@ export class Planner {
     if (!live.awaitsAttempt(slot) || this.waitsForOwn(line)) return this.park(line);
     const session = isSuspect(this.state, slot) ? this.placeSuspect(line, slot) : this.place(line, this.isClaimed, slot);
     if (session === 0 && line.needs.avoided !== undefined && this.hasWaitedInVain(line)) return this.waive(item, slot);
+    if (session === 0 && this.targets.park(this.writer)) return (this.note(item, live.timerAtMs[slot] as number), 1);
     if (session === 0) return this.targets.isHeldBack && this.lines.head(line) === item ? this.park(line) : 0;
     this.writer.start(slot, live.sequence[slot] as number, live.attempt[slot] as number, session);
     this.note(item, live.timerAtMs[slot] as number);

@@ -8,12 +8,16 @@ import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { RunLine } from "./line.ts";
 import { spareSlots } from "../jobs/spare-slots.ts";
+import type { RequestCounts } from "../jobs/tables/requests.ts";
+import { freedSlots } from "../jobs/unanswered.ts";
 
 const amounts = ["cpuMilli", "memoryMib"] as const;
 
 export class Reserved {
   /** By session, the running alerts that take none of its slots (H58). It is set for each plan. */
   spareInUse: ReadonlyMap<number, number> = new Map();
+  /** The requests that have freed their slots, likewise. */
+  unanswered: RequestCounts = new Map();
   /** The net change in each session's usage once the log entries in flight have been applied. */
   private readonly slots = new Map<number, number>();
   private readonly cpuMilli = new Map<number, number>();
@@ -23,7 +27,8 @@ export class Reserved {
 
   freeOf(node: NodeRow): number {
     const free = node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));
-    return this.spareInUse.size === 0 ? free : free + (this.spareInUse.get(node.session) ?? 0);
+    const freed = this.unanswered.size === 0 ? 0 : freedSlots(node, this.unanswered);
+    return free + freed + (this.spareInUse.size === 0 ? 0 : (this.spareInUse.get(node.session) ?? 0));
   }
 
   private spareLeft(node: NodeRow, needs: ClassSpec): number {

@@ -195,7 +195,7 @@ function strideOf(priority: number): number {
 
 function needsKey(needs: LineNeeds): string {
   const { jobType, namespace, placement, resources, needsSteps = false, needsRoom = false, abilities = 0 } = needs;
-  const where = [placement.tags, placement.mode, needs.avoided];
+  const where = [placement.tags, placement.mode, needs.avoided, needs.target];
   const size = [resources?.cpuMilli, resources?.memoryMib, needs.hasLargeValues];
   return JSON.stringify([jobType, namespace, where, size, needsSteps, needsRoom, abilities, needs.mayUseSpareSlot, needs.isUntrusted]);
 }

@@ -1,4 +1,4 @@
-// The leader's memory of which nodes can't reach which targets, and what follows for jobs with `wait_for_target` (H59).
+// The leader's memory of which nodes can't reach which targets, and what follows for the runs that may wait for them (H59).
 // - A run avoids the nodes that report its target. If all of its nodes do, it is parked.
 // - Parked runs are released oldest first: one, and then twice as many at each look. A node that doesn't report a target may simply not
 //   have tried it, as after a restart, so the first runs find that out for the others.
@@ -10,13 +10,22 @@ import { PlanWriter } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { pauseOf } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { isParked, isWoken, targetOfJob, targetOfRun, waitLeftMs } from "../jobs/target-waits.ts";
+import { isParked, isWoken, targetOfJob, targetOfRun, targetWaitMs, waitLeftMs } from "../jobs/target-waits.ts";
 import { eligibleNodes } from "../jobs/views/waiting.ts";
 import { targetLimits } from "../limits/targets.ts";
 import type { RunLine } from "./line.ts";
+import type { SlowTargets } from "./slow-targets.ts";
 
 type Usable = (session: number) => boolean;
 type Report = { readonly targets: ReadonlySet<string>; readonly atMs: number };
+/** The first run of a line. `nodes` are those that it may use, if some report its target. */
+type Considered = {
+  readonly line: RunLine;
+  readonly item: number;
+  target?: string;
+  nodes?: readonly NodeRow[];
+  mayPark?: boolean;
+};
 /** Of the nodes that can take a run: those that support the field, and those of them that may reach its target. */
 type Reach = { readonly able: readonly NodeRow[]; readonly reaching: readonly NodeRow[] };
 
@@ -26,18 +35,22 @@ export class Targets {
    * it may have other targets.
    */
   isHeldBack = false;
+  /** Its target, if it is kept from a free slot because that has enough requests for now (H58). */
+  busyTarget: string | undefined;
+  readonly slow: SlowTargets;
   private readonly state: State;
   private readonly usable: Usable;
   /** By session. Only nodes that report something have an entry. */
   private readonly reports = new Map<number, Report>();
-  private considered: { readonly line: RunLine; readonly nodes: readonly NodeRow[] } | undefined;
+  private considered: Considered | undefined;
   /** For each target whose runs are being released, how many the last look took. */
   private batches = new Map<string, number>();
   private hasChanged = true;
   private lookedAtMs: number;
 
-  constructor(state: State, usable: Usable, electedAtMs: number) {
+  constructor(state: State, usable: Usable, electedAtMs: number, slow: SlowTargets) {
     this.state = state;
+    this.slow = slow;
     this.usable = usable;
     this.lookedAtMs = electedAtMs;
   }
@@ -51,31 +64,66 @@ export class Targets {
     else this.reports.set(session, { targets: now, atMs: nowMs });
   }
 
-  /** Decides which nodes the line's first item may use. Returns true if it has written an item that parks the run instead. */
+  begin(nowMs: number, results: Uint8Array | undefined): void {
+    this.considered = undefined;
+    this.slow.begin(nowMs, results);
+  }
+
+  /** Whether a run with these needs can start without being considered. */
+  ignores({ jobType, targetWaitMs: waitMs }: ClassSpec): boolean {
+    return waitMs === undefined && !(jobType === "http" && this.slow.isWary);
+  }
+
+  /**
+   * Decides which nodes the line's first item may use. Returns true if it has written an item that parks the run instead. A run that
+   * waits by default keeps its place, so it is parked only once its turn has come.
+   */
   consider(line: RunLine, item: number, writer: PlanWriter): boolean {
     const { state } = this;
-    this.considered = undefined;
+    this.considered = this.busyTarget = undefined;
     this.isHeldBack = false;
+    if (line.needs.jobType !== "http" || (this.reports.size === 0 && !this.slow.isWary)) return false;
+    const considered: Considered = (this.considered = { line, item });
     if (this.reports.size === 0) return false;
     const slot = state.liveOfItem(item);
     const needs = slot === 0 ? line.needs : needsOf(state, slot);
+    if (targetWaitMs(state, slot === 0 ? item : (state.live.job[slot] as number), needs) === 0) return false;
     // A pause must not use up the wait.
-    if (needs.targetWaitMs === undefined || state.settings.halt !== undefined || pauseOf(line.shared) !== undefined) return false;
-    const { able, reaching } = this.reach(needs, slot === 0 ? targetOfJob(state, item) : targetOfRun(state, slot), this.usable);
+    if (state.settings.halt !== undefined || pauseOf(line.shared) !== undefined) return false;
+    const { able, reaching } = this.reach(needs, this.targetOf(considered), this.usable);
     if (able.length === 0) return false;
-    this.isHeldBack = reaching.length === 0 && (slot === 0 || (waitLeftMs(state, slot) > 0 && !isWoken(state, slot)));
-    this.considered = { line, nodes: reaching.length > 0 || this.isHeldBack ? reaching : able };
-    if (!this.isHeldBack || slot === 0) return false;
-    writer.park(slot, state.live.sequence[slot] as number, state.live.attempt[slot] as number);
-    return true;
+    considered.mayPark = reaching.length === 0 && (slot === 0 || (waitLeftMs(state, slot) > 0 && !isWoken(state, slot)));
+    considered.nodes = reaching.length > 0 || considered.mayPark ? reaching : able;
+    this.isHeldBack = considered.mayPark && needs.targetWaitMs !== undefined;
+    return this.park(writer);
+  }
+
+  /** Writes an item that parks the run that was last considered, if none of its nodes reaches its target. */
+  park(writer: PlanWriter): boolean {
+    const { live } = this.state;
+    const slot = this.isHeldBack && this.considered?.mayPark === true ? this.state.liveOfItem(this.considered.item) : 0;
+    if (slot !== 0) writer.park(slot, live.sequence[slot] as number, live.attempt[slot] as number);
+    return slot !== 0;
   }
 
   /** Whether the line's first run must stay off this node, which has room for it. */
   avoids(node: NodeRow, line: RunLine | undefined): boolean {
-    const { considered } = this;
-    const isAvoided = considered !== undefined && considered.line === line && !considered.nodes.includes(node);
-    this.isHeldBack ||= isAvoided;
-    return isAvoided;
+    const { considered, slow } = this;
+    if (considered === undefined || considered.line !== line) return false;
+    if (considered.nodes?.includes(node) === false) return (this.isHeldBack = true);
+    if (!slow.isWary || line.needs.mayUseSpareSlot === true || slow.admits(node, this.targetOf(considered))) return false;
+    this.busyTarget = considered.target;
+    return true;
+  }
+
+  started(line: RunLine, session: number): void {
+    const { considered, slow } = this;
+    if (slow.isWary && considered?.line === line) slow.started(considered.item, this.targetOf(considered), session);
+  }
+
+  private targetOf(considered: Considered): string {
+    const slot = this.state.liveOfItem(considered.item);
+    return (considered.target ??= slot === 0 ? targetOfJob(this.state, considered.item) : targetOfRun(this.state, slot));
   }
 
   private reach(needs: ClassSpec, target: string, usable: Usable): Reach {

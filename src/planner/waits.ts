@@ -14,6 +14,7 @@ import { Line, type Flow, type WaitList } from "./line.ts";
 import { jobOf } from "./line-index.ts";
 import type { Lines } from "./lines.ts";
 import { readyNodeOf } from "../jobs/everynode.ts";
+import { targetWaitMs } from "../jobs/target-waits.ts";
 
 type QueueTally = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
 type Waiting = { readonly count: number; readonly reason: WaitReason; readonly dueAtMs: number };
@@ -120,7 +121,7 @@ function countBySample(state: State, lines: Lines, line: WaitList, { count, reas
     const slot = state.liveOfItem(item);
     const job = jobOf(state, item);
     const isAway = reason === "self" && state.everyNode.copies.has(job) && readyNodeOf(state, job) === undefined;
-    const avoidsNodes = slot !== 0 && (isSuspect(state, slot) || state.classOf(job).spec.targetWaitMs !== undefined);
+    const avoidsNodes = slot !== 0 && (isSuspect(state, slot) || targetWaitMs(state, job, state.classOf(job).spec) > 0);
     const isApart = reason === "self" && avoidsNodes && !runsMost(state, slot, state.classOf(job));
     const own = isApart ? "slot" : reason;
     const one = { count: times, reason: isAway ? "placement" : own, dueAtMs: state.memory.dueAtMs[item] as number };

@@ -67,7 +67,7 @@ export type RunContext = HostedAttempt & {
   readonly cpu?: number | undefined;
   /** The job's `exit_codes` or `status_codes`. */
   readonly codes?: string | undefined;
-  /** The job has `wait_for_target`. */
+  /** The run may wait for its target (H59). */
   readonly waitsForTarget?: boolean;
   /** What happened, where its job is an alert. */
   readonly news?: Briefing | undefined;

@@ -29,6 +29,7 @@ export type RunnerAttempt = {
   /** A workflow waits for its aborted steps itself. */
   isWorkflow: boolean;
   readonly isAlert: boolean;
+  readonly isRequest: boolean;
   reported: boolean;
   isHung?: boolean;
 };

@@ -26,6 +26,7 @@ import { targetOf } from "../definition/targets.ts";
 import { toldPayloads } from "./alerts/webhook.ts";
 import { parseRequest } from "./request.ts";
 import { missingSecret, withAddressesRevealed } from "./secrets/references.ts";
+import { urlSecretOf } from "../definition/secret-addresses.ts";
 
 type Send = (payload: unknown, context: RunContext) => Promise<RunOutcome> | RunOutcome;
 
@@ -52,7 +53,7 @@ export function httpExecutor(options: GuardOptions): Executor {
       if (isComplete || connection === undefined) return resolve(outcome);
       const isFutile = connection.wasFutile && !signal.aborted && system.monotonicMs() < lateMs;
       kept.discard(origin, connection);
-      resolve(isFutile ? exchangeAlone({ ...sending, watch: undefined }) : outcome);
+      resolve(isFutile ? exchangeAlone({ ...sending, context: { ...sending.context, hasSent: true }, watch: undefined }) : outcome);
     });
     kept.lend(origin, signal, (lent) => {
       connection = lent;
@@ -68,7 +69,8 @@ export function httpExecutor(options: GuardOptions): Executor {
     const restMs = !context.hasSent && !mayWait ? circuits.restMs(origin) : 0;
     if (restMs > 0) return givenBack(request.url, restMs, system);
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
-    const watch = mayWait ? probes.watch(targetOf(context.payload, context.namespace), request.url) : undefined;
+    const isSecret = urlSecretOf(context.payload) !== undefined;
+    const watch = mayWait ? probes.watch(targetOf(context.payload, context.namespace), request.url, isSecret) : undefined;
     const sending = { request, origin, signatures, context, circuits, system, watch };
     return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
   };

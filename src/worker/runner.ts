@@ -41,6 +41,7 @@ import type { LiveReport } from "../jobs/results.ts";
 import { stepDisplay, throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
 import { stopReason } from "../handler/stops.ts";
+import { targetLimits } from "../limits/targets.ts";
 
 export type RunnerOptions = {
   readonly executors: ReadonlyMap<string, Executor>;
@@ -81,6 +82,8 @@ export class Runner {
   /** How many of those were reported without their end, in all and by job. They hold back only their own job. */
   private hung = 0;
   private readonly hungByJob = new Map<string, number>();
+  /** How many of the running calls are requests, which may have freed their slots (H58). */
+  private requests = 0;
   private refusing = false;
   /** For how long it was waited already for what was aborted at the end. */
   private waitedMs = 0;
@@ -322,10 +325,11 @@ export class Runner {
       sequence, token, startAtMs, deadlineMs, timeoutMs, pulse, controller, pod, deliverOnce: details.deliverOnce,
       timer: undefined, verdict: undefined, reported: false, jobId: details.jobId, executionId: details.executionId,
       isWorkflow: details.steps?.workflow !== undefined, isAlert: details.news !== undefined,
-      isHandler: executor.isHandler === true,
+      isHandler: executor.isHandler === true, isRequest: executor.type === "http",
     };
     this.attempts.set(sequence, attempt);
     this.running++;
+    if (attempt.isRequest) this.requests++;
     this.watch(attempt);
     if (takeover?.isCancelled === true) this.abort(attempt, "cancelled", "stopped: cancelled");
     void answer.catch(failureOf).then(async (outcome) => {
@@ -336,11 +340,12 @@ export class Runner {
   }
 
   private isFull({ details, sequences }: StartBatch, i: number): boolean {
-    const mostRunning = 2 * this.options.slots;
+    const freed = Math.min(this.requests, targetLimits.freedMax);
+    const mostRunning = 2 * this.options.slots + freed;
     if (this.running < mostRunning) return false;
     // With one slot, the spare ones for alerts are more than that (H58).
     const hasAlert = (): boolean => detailsOf(details, i, 0)?.news !== undefined || [...this.attempts.values()].some((one) => one.isAlert);
-    if (this.running < this.options.slots + limits.spareAlertSlots && hasAlert()) return false;
+    if (this.running < this.options.slots + freed + limits.spareAlertSlots && hasAlert()) return false;
     const ownHung = this.hungByJob.get(runIdsOf(details, i, sequences[i] as number).jobId ?? "") ?? 0;
     return this.running - this.hung + ownHung >= mostRunning || this.hung >= limits.hungHandlersMax;
   }
@@ -460,6 +465,7 @@ export class Runner {
 
   private settle(attempt: Attempt, outcome: RunOutcome): void {
     this.running--;
+    if (attempt.isRequest) this.requests--;
     if (attempt.isHung === true) this.countHung(attempt, -1);
     if (this.running === 0) this.still?.();
     this.finish(attempt, outcome);

@@ -134,7 +134,8 @@ export function withOpenSecrets(
 
 type HandlerFields = "steps" | "lastAttempt" | "continues" | "deliverOnce";
 type PodFields = "isPod" | "takeover" | "alternative";
-type Besides = Pick<StartDetails, "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | HandlerFields | PodFields>;
+type RunFields = "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | "waitsForTarget";
+type Besides = Pick<StartDetails, RunFields | HandlerFields | PodFields>;
 
 /** Undefined where there are none. With "json", the payload is the bytes of its JSON. */
 export function detailsOf(columns: DetailColumns, i: number, sequence: number, form?: "json"): StartDetails | undefined {

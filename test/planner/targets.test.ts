@@ -19,13 +19,16 @@ import { key, Shop } from "./shop.ts";
 const DOWN = "http://down.test";
 const waiting = { jobType: "http", hasPayload: true, timeoutMs: 24 * HOUR, targetWaitMs: 7 * DAY_MS } as const;
 
+const retry = { maxAttempts: 3, backoff: "exponential", initialMs: SECOND, maxMs: 300 * SECOND, multiplier: 2, jitter: 0.1 } as const;
+const byDefault = { targetWaitMs: undefined, retry } as const;
+
 /** A job's id is the host that it calls, a dot and a number. */
 class Gateway extends Shop {
   /** What each node reports. */
   reports: Record<string, readonly string[]> = {};
 
-  constructor(slots = 10) {
-    super({ version: 7, slots });
+  constructor(slots = 10, version = 7) {
+    super({ version, slots });
   }
 
   send(host: string, count = 1, policy: Partial<ClassSpec> = {}): void {
@@ -239,4 +242,58 @@ test("H59f: parked runs count as stuck after a minute, also during a trial, and 
   assert.deepEqual([gateway.starts.length, stuck()], [1, expected]);
   machine.result(gateway.running()[0] as number, "failed", machine.clockMs + HOUR, "HTTP 500");
   assert.match(stuck(), /^1 /);
+});
+
+test("H59i: a job without a retry policy is parked in its turn, and keeps its place, also across a restart", () => {
+  const gateway = new Gateway(10, 8);
+  gateway.reports = { n: [DOWN] };
+  gateway.send("down", 3, { ...byDefault, ...key("a") });
+  gateway.after(1);
+  gateway.send("up", 1, { ...byDefault, ...key("a") });
+  gateway.send("other", 1, byDefault);
+  gateway.after();
+  assert.deepEqual([gateway.parked, gateway.starts], [1, ["other"]]);
+  gateway.restart();
+  gateway.after(MINUTE_MS);
+  assert.deepEqual([gateway.parked, gateway.starts], [1, ["other"]]);
+  gateway.reports = {};
+  gateway.after();
+  gateway.run(4);
+  assert.deepEqual(gateway.starts, ["other", "down", "down", "down", "up"]);
+});
+
+for (const version of [7, 8]) {
+  const isNew = version === 8;
+
+  test(`H58, H59, H12 at state version ${version}: freed slots, the default wait and corrections came with version 8`, () => {
+    const gateway = new Gateway(2, version);
+    const { machine } = gateway;
+    gateway.send("down", 1, byDefault);
+    gateway.after(1);
+    gateway.refuse();
+    const slot = machine.only("down.0");
+    assert.equal(countedAttempts(machine.state, slot), isNew ? 0 : 1);
+    gateway.change({ kind: "update", jobId: "down.0", patch: { payload: { url: "http://up.test" } } });
+    assert.equal(machine.state.live.version[slot], isNew ? 2 : 1);
+    gateway.change({ kind: "cancel", jobId: "down.0", running: "cancel" });
+    gateway.send("hung", 3, byDefault);
+    gateway.after(1);
+    gateway.send("up", 1, byDefault);
+    gateway.restart();
+    gateway.after(targetLimits.unansweredMs - 1);
+    assert.deepEqual(gateway.starts, ["down", "hung", "hung"]);
+    gateway.after(1);
+    assert.deepEqual(gateway.starts.slice(3), isNew ? ["up"] : []);
+  });
+}
+
+test("H58f: the result of an unanswered request doesn't free its slot again", () => {
+  const gateway = new Gateway(1, 8);
+  const { machine, leader } = gateway;
+  gateway.send("hung", 1, byDefault);
+  gateway.after(1);
+  gateway.add("plain", 2, {});
+  gateway.after(targetLimits.unansweredMs);
+  const results = machine.resultsOf([machine.only("hung.0")], "completed");
+  assert.deepEqual([gateway.starts, leader.plan(results)?.sessions.length ?? 0], [["hung", "plain"], 0]);
 });

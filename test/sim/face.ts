@@ -25,6 +25,8 @@ export type FaceWeather = {
   plain?: { started(jobId: string, node: string): void; ended(jobId: string, isOver: boolean): void };
   /** Whether a node finds the target of a job with `wait_for_target` unreachable. */
   isCutOff?: (node: string) => boolean;
+  /** Whether a job's attempts go on until their timeout. */
+  hangs?: (jobId: string) => boolean;
 };
 
 /** One in so many attempts is given back, as if its target were away: by the token, so that it draws no number. */
@@ -80,14 +82,14 @@ export class SimFace {
       const timeoutMs = batch.timeoutsMs[i] as number;
       this.waiting.add(token);
       const isGivenBack = token % GIVEN_BACK_OF === 0 || this.weather.givesAllBack === true;
-      const { checkpoint: told, waitsForTarget } = detailsOf(batch.details, i, sequence) ?? {};
+      const { checkpoint: told, waitsForTarget, jobId = "" } = detailsOf(batch.details, i, sequence) ?? {};
       if (waitsForTarget && this.weather.isCutOff?.(this.node)) {
         world.at(lateMs, () => this.refuse(sequence, token), this.process);
         continue;
       }
       const checkpoint = told === undefined ? undefined : (JSON.parse(told) as SavedHere);
       const seen = { sequence, token, node: this.node, checkpoint };
-      world.at(lateMs, () => this.begin(seen, timeoutMs, batch.notAfterMs, isGivenBack), this.process);
+      world.at(lateMs, () => this.begin(seen, timeoutMs, batch.notAfterMs, isGivenBack, jobId), this.process);
     }
   }
 
@@ -106,7 +108,7 @@ export class SimFace {
     }
   }
 
-  private begin(seen: Omit<StartSeen, "atMs">, timeoutMs: number, notAfterMs: number, isGivenBack: boolean): void {
+  private begin(seen: Omit<StartSeen, "atMs">, timeoutMs: number, notAfterMs: number, isGivenBack: boolean, jobId: string): void {
     const { world, weather } = this;
     const { sequence, token } = seen;
     this.waiting.delete(token);
@@ -118,7 +120,8 @@ export class SimFace {
     this.attempts.set(sequence, attempt);
     this.started({ ...seen, atMs: world.nowMs });
     if (token % SAVES_OF === 0) this.saveOn(sequence, attempt, 1);
-    const durationMs = world.chance(weather.slowRate) ? world.between(500, weather.slowMs) : world.between(0, 40);
+    const usualMs = world.chance(weather.slowRate) ? world.between(500, weather.slowMs) : world.between(0, 40);
+    const durationMs = weather.hangs?.(jobId) === true ? Number.POSITIVE_INFINITY : usualMs;
     const failed = world.chance(weather.failRate);
     world.at(
       Math.min(durationMs, timeoutMs),

@@ -122,10 +122,10 @@ test("a run that doesn't start beside a free slot is reported, although no condi
 });
 
 for (const seed of seeds(1)) {
-  test(`I110: alerts go out while hung requests hold every slot (PAWL_SEED=${seed})`, async () => {
+  test(`I110: alerts go out while hung jobs hold every slot (PAWL_SEED=${seed})`, async () => {
     const cluster = await Cluster.started(seed, 1);
     Object.assign(cluster.face, { slowRate: 1, slowMs: 1_000 * HOUR });
-    await cluster.add("hung", 12, { jobType: "http" });
+    await cluster.add("hung", 12, { jobType: "email" });
     const when = { kind: "alert", on: ["overdue"], overdueMs: 5_000, match: { jobId: "hung-*" }, everyMs: 1_000 } as const;
     const alert = spec(when, { jobType: "http", overlap: "queue", timeoutMs: HOUR });
     for (const jobId of ["page-a", "page-b", "page-c"]) await cluster.change({ kind: "create", jobId, spec: alert });

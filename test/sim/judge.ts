@@ -10,8 +10,9 @@
 //   I3                   counts() after every entry and every restart; ending.ts demands that nothing hangs
 //   I4                   afterTurn()     I5  faults/damage.ts     I6  faults/clocks.ts, pauses.ts, sim.test.ts     I10  limitsHold()
 //   I12                  places.ts: limits of jobs, keys and queues at each start
-//   I110                 places.ts: only a member exceeds its slots, by two HTTP or email alerts
+//   I110                 places.ts: only a member exceeds its slots, by two HTTP or email alerts. Old requests take no slot
 //   I111                 targets.test.ts: a run that waits for its target uses no attempt, and causes no writes
+//   I112                 targets.test.ts: a target that hangs delays no job for another by more than ten seconds
 //   I120                 afterTurn(): no snapshot is sent whole unless its rows have their sum
 //   I11                  rejected()
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
@@ -420,9 +421,10 @@ export class Judge {
       }
       demand(row.session === 0 || row.running === count, "I3", `${where}: ${row.id} counts ${row.running} running, rows say ${count}`);
       const mayAdopt = row.worker?.offer.pool !== undefined;
-      // Whatever runs beyond the slots is an alert (I110).
+      // Whatever runs beyond the slots is an alert, or has the slot of an unanswered request (I110).
+      const freed = [...state.requests.targets.keys()].filter((slot) => state.live.session[slot] === row.session).length;
       const spare = row.worker === undefined && supports(state, "spareAlertSlots") ? 2 : 0;
-      demand(count <= SLOTS + spare || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
+      demand(count <= SLOTS + spare + freed || row.session === 0 || mayAdopt, "I10", `${where}: ${row.id} runs ${count} of ${SLOTS}`);
     }
   }
 

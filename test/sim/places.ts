@@ -1,6 +1,6 @@
 // Checks that limits are respected, by recounting the state's rows (I10, I12):
 // - No run starts if that would exceed a rate limit, or the concurrency limit of a job, key or queue.
-// - Only HTTP and email alerts run beyond a node's slots, and only on a member (I110).
+// - Only HTTP and email alerts run beyond a node's slots, and only on a member (I110). Requests that are five seconds old don't count.
 // - Nothing starts during a pause or on a drained node.
 // - After every log entry, the state's counters match its rows.
 
@@ -67,7 +67,8 @@ export class Places {
       state.alerts.rows.has(live.job[run] as number) && ["http", "email"].includes(state.classOfLive(run).jobType);
     const messages = isMessage(slot) ? 2 : Math.min(2, here.filter(isMessage).length);
     const spare = state.version >= 7 && node?.worker === undefined ? messages : 0;
-    demand(here.length <= (node?.slots ?? 0) + spare, "I110", `${of} is run ${here.length} on ${node?.id}, which has ${node?.slots} slots`);
+    const held = here.filter((run) => !hasFreedItsSlot(state, run)).length;
+    demand(held <= (node?.slots ?? 0) + spare, "I110", `${of} is run ${held} on ${node?.id}, which has ${node?.slots} slots`);
     const cpuMilli = here.reduce((sum, other) => sum + (state.classOfLive(other).resources?.cpuMilli ?? 0), 0);
     demand(cpuMilli <= (node?.offer?.cpuMilli ?? 0), "I12", `${node?.id} runs what needs ${cpuMilli} thousandths of a processor`);
     const owners = running((other) => state.classOf(other).own === own);
@@ -91,6 +92,11 @@ export class Places {
   }
 }
 
+function hasFreedItsSlot(state: State, slot: number): boolean {
+  const isRequest = state.classOfLive(slot).jobType === "http" && !state.alerts.rows.has(state.live.job[slot] as number);
+  return isRequest && state.version >= 8 && state.clockMs - (state.live.startedAtMs[slot] as number) >= 5_000;
+}
+
 /** Checks that a replica's queue and key counters match its rows, as they must after every entry and restart. */
 export function groupsAgree(state: State, where: string): void {
   const queues = new Map<string, number>();
@@ -107,6 +113,8 @@ export function groupsAgree(state: State, where: string): void {
     const count = queues.get(name) ?? 0;
     demand(running === count, "I3", `${where}: ${name} counts ${running} running, rows say ${count}`);
   }
+  const requests = new Set(runningIn(state).filter((slot) => state.classOfLive(slot).jobType === "http"));
+  demand(isDeepStrictEqual(requests, new Set(state.requests.targets.keys())), "I3", `${where}: the running requests differ from the rows`);
   demand(isDeepStrictEqual(keys, state.keys.running), "I3", `${where}: the counts of running keys differ from the rows`);
 }
 

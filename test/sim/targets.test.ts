@@ -1,16 +1,18 @@
 // Checks runs that wait for their target (H59), through failovers and restarts.
 // (I111) While no node reaches the target, no run ends or uses an attempt, and once all are parked, nothing is written. When one node
 //        reaches it again, every run completes.
+// (I112) While a target hangs, jobs for another complete within ten seconds, whatever its backlog.
 
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
+import type { ClassSpec } from "../../src/definition/spec.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { countedAttempts } from "../../src/jobs/steps.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { isParked } from "../../src/jobs/target-waits.ts";
-import { at, plainClass, spec } from "../jobs/machine.ts";
+import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
@@ -39,6 +41,18 @@ class Outage extends Simulation {
     return this.leader() as SimNode;
   }
 
+  async add(jobIds: readonly string[], target: string, policy: Partial<ClassSpec>): Promise<void> {
+    const writer = new BulkWriter();
+    const [when, http] = [at(Math.floor(this.world.wallMs)), { jobType: "http", hasPayload: true, ...policy }];
+    for (const id of jobIds) writer.add(id, spec(when, http, { payload: { url: `${target}/${id}` } }));
+    await this.askedAt(await this.head(), 1_000, { kind: "create_many", batch: writer.take() });
+  }
+
+  hasCompleted(id: string): boolean {
+    const { state } = this.judge.reference;
+    return state.jobs.has(findJob(state, id), jobFlags.finished) || findEnded(state, id)?.status === "completed";
+  }
+
   /** Returns how many runs are parked at the end. */
   async keepsWaiting(forMs: number): Promise<number> {
     await this.until(this.world.nowMs + forMs);
@@ -51,18 +65,18 @@ class Outage extends Simulation {
   }
 }
 
-for (const seed of seeds(1)) {
-  test(`I111: runs outlast an outage of their target without writes or attempts (PAWL_SEED=${seed})`, async () => {
+const retry = { maxAttempts: 3, backoff: "exponential", initialMs: 1_000, maxMs: 300_000, multiplier: 2, jitter: 0.1 } as const;
+const policies = { "when told to": { targetWaitMs: 7 * DAY_MS, retry: { ...retry, maxAttempts: 1 } }, "by default": { retry } };
+
+for (const [seed, name, policy] of seeds(1).flatMap((each) => Object.entries(policies).map((entry) => [each, ...entry] as const))) {
+  test(`I111: ${name}, runs outlast an outage of their target without writes or attempts (PAWL_SEED=${seed})`, async () => {
     const outage = new Outage({ seed, nodes: 3, faults: [], attached: 0 });
     Object.assign(outage.face, { failRate: 0, slowRate: 0, hangMs: 0, isCutOff: outage.isCutOff });
     await outage.begin();
     outage.callers.stop();
     outage.storming = false;
     await outage.until(5_000);
-    const writer = new BulkWriter();
-    const policy = { jobType: "http", hasPayload: true, targetWaitMs: 7 * DAY_MS, retry: { ...plainClass.retry, maxAttempts: 1 } };
-    for (const id of ids) writer.add(id, spec(at(Math.floor(outage.world.wallMs)), policy, { payload: { url: `${TARGET}/${id}` } }));
-    await outage.askedAt(await outage.head(), 1_000, { kind: "create_many", batch: writer.take() });
+    await outage.add(ids, TARGET, policy);
     for (const afterMs of [200, 1_500, 10_000]) {
       await outage.keepsWaiting(afterMs);
       outage.crash(await outage.head(), 500);
@@ -76,9 +90,26 @@ for (const seed of seeds(1)) {
     outage.connected.add("n2");
     outage.report("n2", []);
     await outage.until(outage.world.nowMs + 30_000);
-    for (const id of ids) {
-      const isCompleted = state.jobs.has(findJob(state, id), jobFlags.finished) || findEnded(state, id)?.status === "completed";
-      demand(isCompleted, "I111", `${id} hasn't completed`);
+    for (const id of ids) demand(outage.hasCompleted(id), "I111", `${id} hasn't completed`);
+  });
+}
+
+for (const seed of seeds(1)) {
+  test(`I112: a target that hangs delays no other, also after failovers (PAWL_SEED=${seed})`, async () => {
+    const outage = new Outage({ seed, nodes: 3, faults: [], attached: 0 });
+    Object.assign(outage.face, { failRate: 0, slowRate: 0, hangMs: 0, hangs: (id: string) => id.startsWith("reading") });
+    await outage.begin();
+    outage.callers.stop();
+    outage.storming = false;
+    await outage.until(5_000);
+    await outage.add(ids, TARGET, { timeoutMs: DAY_MS });
+    for (let round = 0; round < 3; round++) {
+      const others = ["a", "b", "c"].map((name) => `${name}-${round}`);
+      await outage.add(others, "http://other.test", {});
+      await outage.until(outage.world.nowMs + 10_000);
+      for (const id of others) demand(outage.hasCompleted(id), "I112", `${id} hasn't completed`);
+      outage.crash(await outage.head(), 500);
+      await outage.until(outage.world.nowMs + 5_000);
     }
   });
 }

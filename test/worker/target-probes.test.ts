@@ -48,14 +48,22 @@ function waitingStart(targetWaitMs: number | undefined): StartBatch {
   return { ...startBatch([{ sequence: 1, token: 1, type: "http", timeoutMs: 1_000 }]), details: writer.take("x") };
 }
 
-test("a passing lookup failure leaves the request unsent, but a name that doesn't exist fails", async (t) => {
-  for (const code of ["EAI_AGAIN", "ENOTFOUND"]) {
+test("whatever fails before a request is sent leaves it unsent, and only a run that may wait reports its target", async (t) => {
+  for (const code of ["EAI_AGAIN", "ENOTFOUND", "EACCES"]) {
     const { system, reports, send } = sender(t, (_name, _options, done) => queueMicrotask(() => done(coded(code), [])));
-    assert.equal(isUnsent(await send(TARGET, { waitsForTarget: false })), false);
-    for (const deliverOnce of [false, true]) assert.equal(isUnsent(await send(`${TARGET}/x`, { deliverOnce })), code === "EAI_AGAIN");
+    assert.ok(isUnsent(await send("http://other.test", { waitsForTarget: false })));
+    for (const deliverOnce of [false, true]) assert.ok(isUnsent(await send(`${TARGET}/x`, { deliverOnce })));
     system.turn();
-    assert.deepEqual(reports, code === "EAI_AGAIN" ? [[TARGET]] : []);
+    assert.deepEqual(reports, [[TARGET]]);
   }
+});
+
+test("a request to a blocked address fails, and doesn't wait", async (t) => {
+  const { url } = await listening(t, (_request, response) => void response.end());
+  const executor = httpExecutor({ system: new TestSystem(), allowAddresses: [] });
+  t.after(() => executor.close?.());
+  const outcome = await executor.run(contextOf({ url }, { waitsForTarget: true }).context);
+  assert.deepEqual([outcome.ok, isUnsent(outcome)], [false, false]);
 });
 
 test("a lookup that gets no answer leaves the request unsent", async (t) => {

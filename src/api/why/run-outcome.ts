@@ -3,7 +3,7 @@
 import { advice } from "../../base/values.ts";
 import { JOB_PAUSED, operationIn } from "../../jobs/views/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
-import { wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
+import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
@@ -116,6 +116,8 @@ function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): E
 }
 
 function unsentText(run: ExecutionView): string | undefined {
+  const { jobType, error = "", attempt, losses } = run;
+  if (jobType === "http" && isUnavailable(error) && attempt === losses) return `Its target is unavailable, which used no attempt: ${error}.`;
   const reason = run.jobType === "http" ? whyUnsent(run) : undefined;
   if (reason === undefined) return undefined;
   const earlier = run.attempt > (run.losses ?? 0) ? " An earlier attempt failed, and may have done part of the work." : "";

@@ -33,6 +33,7 @@ import { parseTargets, serveRequest, validResults } from "./socket-requests.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
 import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
 import { jsonOrText } from "../../handler/values.ts";
+import { supports } from "../../base/state-versions.ts";
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const TOO_OLD = `this worker is older than ${OLDEST_SERVED_RELEASE}, which the cluster no longer works with; upgrade Pawl on the worker`;
@@ -194,7 +195,8 @@ export class WorkerSockets {
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
       const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, steps: true, largeValues: true } as const;
-      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...offer, shellUser: conn.shellUser } } });
+      const newer = { shellUser: conn.shellUser, freesSlots: supports(conn.stateVersion, "freedSlots") || undefined };
+      return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...offer, ...newer } } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");
     if (frame.kind === "beat") return this.beat({ ...frame, connection });

@@ -4,7 +4,7 @@ const TEETH = 32;
 
 export function Slots({ busy, of }: { readonly busy: number; readonly of: number }) {
   const teeth = Math.min(TEETH, of);
-  const lit = of === 0 ? 0 : Math.ceil((teeth * busy) / of);
+  const lit = of === 0 ? 0 : Math.ceil((teeth * Math.min(busy, of)) / of);
   const tooth = (i: number): string => `M${6 * i} 12L${6 * i + 5} 0V12z`;
   const path = (from: number, until: number): string => Array.from({ length: until - from }, (_, i) => tooth(from + i)).join("");
   return (

@@ -17,12 +17,17 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { BINDING_BITS, hasAbilities } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { mayUseSpareSlot, spareSlots, spareSlotsInUse, withSpareSlots, type SpareSlotNeeds } from "../spare-slots.ts";
+import { withFreedSlots } from "../unanswered.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];
 
-/** What a run requires of a node. `abilities` comes from requiredAbilities(). */
-export type RunNeeds = SpareSlotNeeds & { readonly needsSteps?: boolean; readonly abilities?: number };
+/** What a run requires of a node. `abilities` comes from requiredAbilities(). `target` is set while that holds the run back (H58). */
+export type RunNeeds = SpareSlotNeeds & {
+  readonly needsSteps?: boolean;
+  readonly abilities?: number;
+  readonly target?: string | undefined;
+};
 
 export type Obstacle = "job" | "key" | "key_rate" | "queue" | "rate" | "queue_paused" | "cluster_paused";
 
@@ -84,8 +89,9 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   return hasRoomForJob(state, node, job, needsOf(state, slot));
 }
 
-/** Like `hasRoom`, but alerts may use a member's spare slots, and those that do take no slot from other runs (H58). */
-export function hasRoomForJob(state: State, node: NodeRow, job: number, spec: ClassSpec): boolean {
+/** Like `hasRoom`, but alerts may use a member's spare slots. Those that do take no slot, and nor do unanswered requests (H58). */
+export function hasRoomForJob(state: State, row: NodeRow, job: number, spec: ClassSpec): boolean {
+  const node = row.running < row.slots ? row : withFreedSlots(state, row);
   if (node.running < node.slots || node.worker !== undefined || state.alerts.rows.size === 0) return hasRoom(node, spec);
   if (mayUseSpareSlot(state, job, spec)) return hasRoom(node, withSpareSlots(state, job, spec));
   const uncounted = spareSlotsInUse(state).get(node.session) ?? 0;

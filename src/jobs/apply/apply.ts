@@ -116,6 +116,7 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.events.begin(index, state.clockMs);
   state.jobs.createdDue.length = state.jobs.madeDue = 0;
   state.jobs.woken = 0;
+  state.requests.counted = undefined;
   state.links.budget = limits.dependantsPerEntryMax;
   const replies: (Reply | undefined)[] = [];
   for (const { kind, body, length } of commandsOf(data)) replies.push(applyCommand(state, index, kind, body, length));

@@ -65,6 +65,7 @@ import { listJob } from "../tables/unfiled.ts";
 import { enlargeRuns } from "./enlarged-runs.ts";
 import { claimId, keepId } from "./kept-ids.ts";
 import { awaitOutcome, ignoreOutcome } from "./late-outcomes.ts";
+import { correctRuns } from "./corrected-runs.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 
@@ -231,6 +232,7 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   jobs.schedule[job] = schedule;
   reclass(state, job, fields.classText);
   enlargeRuns(state, job, "update");
+  correctRuns(state, job);
   limitRuns(state, job, runsMax);
   const paused = (jobs.flags[job] as number) & jobFlags.paused;
   jobs.mark(job, jobFlags.oneShot, fields.oneShot || isLastRun(state, job, when));

@@ -27,11 +27,12 @@ import { dropPassedOfParent } from "./copyskips.ts";
 import { coversSkip, takeSkip } from "./skipping.ts";
 import { carryFailures, countFailure } from "./failing.ts";
 import { awaitsRunRoom } from "../run-room.ts";
-import { applyParking, awaitTarget } from "./target-waits.ts";
+import { applyParking, awaitTarget, noteUnsentAttempt } from "./target-waits.ts";
 import { isAtMostOnce } from "../delivery.ts";
-import { UNREADABLE } from "../../base/notstarted.ts";
+import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.ts";
 import { keepPlace } from "./places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
+import { correctRun } from "./corrected-runs.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;
@@ -220,9 +221,23 @@ export function applyResults(state: State, items: Uint8Array): void {
   for (let at = 0; item.next(); at++) {
     if (at % PREFETCH_ITEMS === 0) prefetchResults(state, ahead);
     const slot = state.live.find(item.sequence);
-    if (slot !== 0 && state.live.token[slot] === item.token && state.occupies(slot)) settle(state, slot, item);
+    if (slot !== 0 && state.live.token[slot] === item.token && state.occupies(slot)) {
+      if (hasSentNothing(item)) settleUnsent(state, slot, item);
+      else settle(state, slot, item);
+    }
     state.watcher.settled(item.sequence, item.token);
   }
+}
+
+function hasSentNothing({ outcome, text }: ResultCursor): boolean {
+  if (outcome === resultOutcome.unsent) return !isUnavailable(text);
+  return (outcome === resultOutcome.failed || outcome === resultOutcome.notStarted) && wasNeverTried(text);
+}
+
+function settleUnsent(state: State, slot: number, item: ResultCursor): void {
+  noteUnsentAttempt(state, slot);
+  settle(state, slot, item);
+  if (isSameRun(state, slot, item)) correctRun(state, slot);
 }
 
 /** The verdict on the newest attempt (X2). Cancelling ends as what really happened, but is never tried again. */
@@ -256,7 +271,7 @@ function settle(state: State, slot: number, item: ResultCursor): void {
     if (item.text.startsWith(UNREADABLE) && supports(state, "unreadablePayloads") && isSameRun(state, slot, item)) keepPlace(state, slot);
     return;
   }
-  if (isUnsent && awaitTarget(state, slot, item.text)) return;
+  if (isUnsent && awaitTarget(state, slot, item)) return;
   const error = item.text || (outcome === resultOutcome.timeout ? "timeout" : "failed");
   const givesUp = outcome === resultOutcome.timeout && state.classOfLive(slot).givesUpOnTimeout === true;
   const isRetried = !givesUp && !cancelling && item.retryAtMs > 0 && mayRetry(state, slot);

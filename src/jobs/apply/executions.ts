@@ -134,6 +134,7 @@ export function startExecution(state: State, slot: number, node: NodeRow): void 
   state.armLive(slot);
   live.rows.touch(slot);
   countAt(node, spec, 1);
+  state.requests.started(slot, spec.jobType);
   if (node.worker?.offer.pool !== undefined && spec.jobType === "container") openPod(state, slot, node.worker.offer.pool);
   const job = live.job[slot] as number;
   const shared = state.classOf(job);
@@ -152,6 +153,7 @@ function detach(state: State, slot: number, node = state.nodes.withSession(state
     const job = state.live.job[slot] as number;
     if (node) countAt(node, state.classOfLive(slot), -1);
     countRunning(state, job, state.classOf(job), -1);
+    state.requests.ended(slot);
     if (state.pods.rows.size > 0) closePod(state, slot);
     if (state.hooks.count > 1) yieldToSiblings(state, job);
   }
@@ -176,9 +178,9 @@ export function retryExecution(state: State, slot: number, atMs: number, error: 
 /**
  * The attempt did not happen or was lost with its node: again, with a newer token, without counting as a try. The second time at once,
  * then later and later, so that a node that can start nothing does not keep the log busy; not for ever, since attempts are counted.
- * `notBeforeMs`: the node gave it back until then, and says why.
+ * `notBeforeMs`: the node gave it back until then, and says why. With `stays`, the run keeps its place in its key's order.
  */
-export function requeueExecution(state: State, slot: number, notBeforeMs = 0, why = "", cause = why || HANDED_BACK): void {
+export function requeueExecution(state: State, slot: number, notBeforeMs = 0, why = "", cause = why || HANDED_BACK, stays = false): void {
   if (state.live.isReplaced(slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, cause);
   if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${cause}`);
   const losses = state.live.lossesOf(slot) + 1;
@@ -191,7 +193,7 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, skipsPause(state, slot, notBeforeMs) ? usualMs : Math.max(usualMs, notBeforeMs));
-  if ((state.live.timerAtMs[slot] as number) > state.clockMs) giveUpPlace(state, slot);
+  if (!stays && (state.live.timerAtMs[slot] as number) > state.clockMs) giveUpPlace(state, slot);
   event(state, eventCode["execution.retrying"], slot, 0);
   cancelIfDeletedCopy(state, slot);
 }

@@ -9,6 +9,7 @@ import { isAvoidedBy } from "../views/unfit-nodes.ts";
 import { eligibleNodes } from "../views/waiting.ts";
 import type { Bottleneck, MemberLoad } from "./load.ts";
 import type { SlotWait } from "./stuck-runs.ts";
+import { withFreedSlots } from "../unanswered.ts";
 
 /** "leader": the run could start, but the leader hasn't got to it. "turn": an older run goes first. */
 type Cause = WaitReason | "leader" | "turn" | "target";
@@ -51,7 +52,7 @@ export function heldRuns(state: State, due: DueRuns): HeldRuns {
     add(cause, wait.count);
   }
   // Runs that wait for their target, or for a node without other suspects, stand aside from the lines.
-  const forTargets = [...state.targetWaits.rows.keys()].filter((slot) => !state.occupies(slot)).length;
+  const forTargets = [...state.targetWaits.rows].filter(([slot, { sinceMs }]) => sinceMs !== undefined && !state.occupies(slot)).length;
   const aside = Math.round((due.waits.reasons.slot ?? 0) - due.slotWaits.reduce((sum, { count }) => sum + count, 0));
   if (forTargets > 0) add("target", forTargets);
   if (aside > forTargets) add("slot", aside - forTargets);
@@ -62,10 +63,11 @@ export function heldRuns(state: State, due: DueRuns): HeldRuns {
 function causeOf(state: State, { needs, throttledAtMs = 0 }: SlotWait, { nowMs, waits, isInPeak }: DueRuns): Cause {
   const { silent = [], leaving = [], unfit = [] } = waits;
   const avoided = new Set([...silent, ...leaving, ...unfit.filter((node) => isAvoidedBy(needs, node)).map(({ id }) => id)]);
-  const nodes = eligibleNodes(state, needs).filter(({ id }) => !avoided.has(id));
+  const nodes = eligibleNodes(state, needs).flatMap((node) => (avoided.has(node.id) ? [] : [withFreedSlots(state, node)]));
   const slots = nodes.reduce((sum, node) => sum + node.slots, 0);
   const free = nodes.reduce((sum, node) => sum + (hasRoom(node, needs) ? node.slots - node.running : 0), 0);
   if (free === 0) return "slot";
+  if (needs.target !== undefined) return "target";
   if (nowMs - throttledAtMs < loadLimits.waitMinMs) return "rate";
   if (free <= (1 - loadLimits.fullShare) * slots || needs.resources !== undefined) return "slot";
   return isInPeak ? "leader" : "turn";

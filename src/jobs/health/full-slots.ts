@@ -7,6 +7,7 @@ import { rowsBySession } from "../tables/sessionrows.ts";
 import { eligibleNodes } from "../views/waiting.ts";
 import type { SlotHolder } from "./facts.ts";
 import type { WaitSample } from "./stuck-runs.ts";
+import { withFreedSlots } from "../unanswered.ts";
 
 type Standstill = { readonly progress: number; readonly sinceMs: number };
 
@@ -32,7 +33,7 @@ export class FullSlotWatch {
     }
     const full = new Map<string, readonly number[]>();
     for (const needs of waiting.values()) {
-      const nodes = eligibleNodes(this.state, needs);
+      const nodes = eligibleNodes(this.state, needs).map((node) => withFreedSlots(this.state, node));
       const sessions = nodes.map(({ session }) => session);
       if (nodes.every(({ running, slots }) => running >= slots)) full.set(sessions.join(), sessions);
     }

@@ -9,8 +9,10 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { podWait } from "../views/pods.ts";
 import { isAvoidedBy, type UnfitNode } from "../views/unfit-nodes.ts";
-import { eligibleNodes } from "../views/waiting.ts";
+import { eligibleNodes, TARGET_WAIT, unansweredText } from "../views/waiting.ts";
 import type { StuckKind, StuckRuns } from "./facts.ts";
+import { isUnavailable } from "../../base/notstarted.ts";
+import { withFreedSlots } from "../unanswered.ts";
 
 /** Due runs that wait for nothing but a slot. `job` is the first of them. */
 export type SlotWait = {
@@ -119,12 +121,14 @@ export class StuckRunWatch {
     const byClass = new Map<number, Found & { count: number }>();
     for (const [slot, { target, sinceMs, attempt }] of state.targetWaits.rows) {
       const isTrying = state.occupies(slot);
+      if (sinceMs === undefined) continue;
       if (live.attempt[slot] !== attempt + Number(isTrying) || elapsedMs - sinceMs < healthLimits.stuckMs) continue;
       if (nowMs - ((isTrying ? live.startedAtMs : live.timerAtMs)[slot] as number) > targetLimits.trialMs) continue;
       const job = live.job[slot] as number;
       const known = byClass.get(jobs.class[job] as number);
+      const how = (): string => (isUnavailable(lastErrorOf(state, live.sequence[slot] as number) ?? "") ? "unavailable" : "unreachable");
       if (known !== undefined) known.count++;
-      else byClass.set(jobs.class[job] as number, { job, count: 1, reason: () => `its target ${target} is unreachable` });
+      else byClass.set(jobs.class[job] as number, { job, count: 1, reason: () => `its target ${target} is ${how()}` });
     }
     for (const found of byClass.values()) {
       if (sharedObstacle(state, state.classOf(found.job), undefined, nowMs)?.endsWith("paused") !== true) yield found;
@@ -148,7 +152,9 @@ export class StuckRunWatch {
 
   /** Returns undefined if the nodes that can run it are busy. */
   private whyStalled(needs: RunNeeds, silent: readonly string[], unfit: readonly UnfitNode[]): string | undefined {
-    const able = eligibleNodes(this.state, needs);
+    const unanswered = needs.target === undefined ? undefined : unansweredText(this.state, needs.target);
+    if (unanswered !== undefined) return TARGET_WAIT + unanswered;
+    const able = eligibleNodes(this.state, needs).map((node) => withFreedSlots(this.state, node));
     const isAvoided = (id: string): boolean => silent.includes(id) || unfit.some((node) => node.id === id && isAvoidedBy(needs, node));
     const free = able.find((node) => !isAvoided(node.id) && hasRoom(node, needs));
     if (free !== undefined) return `${free.id} has room for it, but it doesn't start`;

@@ -1,4 +1,4 @@
-// The runs that wait, or have waited, for an unreachable target (H59). A run keeps its row until it ends.
+// The runs that have found their target unreachable or unavailable (H59). A run keeps its row until it ends.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ResourcesSpec } from "../../definition/spec.ts";
@@ -6,14 +6,16 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 
 export type TargetWait = {
   readonly target: string;
-  /** When the wait began, by the state's `elapsedMs`, which no step of the clock moves. */
-  readonly sinceMs: number;
+  /** When the wait began, by the state's `elapsedMs`, which no step of the clock moves. Undefined if the run hasn't waited. */
+  readonly sinceMs: number | undefined;
   /** The run's attempt number when it last found the target unreachable. */
   readonly attempt: number;
   /** The run is parked for as long as this is its timer. */
   readonly parkedUntilMs: number;
   /** From the run's pinned definition, which the leader then needn't read to tell where it can run. */
   readonly resources: ResourcesSpec | undefined;
+  /** How many of its first attempts are known to have sent nothing. Since state version 8. */
+  readonly unsent?: number | undefined;
 };
 
 export class TargetWaits {
@@ -25,10 +27,10 @@ export class TargetWaits {
     this.cold = cold;
   }
 
-  set(slot: number, { target, sinceMs, attempt, parkedUntilMs, resources }: TargetWait): void {
+  set(slot: number, { target, sinceMs, attempt, parkedUntilMs, resources, unsent }: TargetWait): void {
     // The fields have a fixed order, so that every replica writes the same bytes.
     const size = resources && { cpuMilli: resources.cpuMilli, memoryMib: resources.memoryMib };
-    const row = { target, sinceMs, attempt, parkedUntilMs, resources: size };
+    const row = { target, sinceMs, attempt, parkedUntilMs, resources: size, unsent };
     this.rows.set(slot, row);
     this.cold.put(coldKeys.targetWait(slot), utf8Bytes(JSON.stringify(row)));
   }

@@ -25,6 +25,7 @@ import { utf8Length } from "../../definition/steps.ts";
 import { enlargedBytes } from "../results.ts";
 import { isMarkedAtMostOnce } from "../delivery.ts";
 import { knownSequence } from "../apply/continued-runs.ts";
+import { waitLeftMs, waitsByDefault } from "../target-waits.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -112,14 +113,16 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const hasDetails = !BUILT_IN_TYPES.has(state.classOfLive(slot).jobType);
   const lastAttempt = hasDetails ? lastAttemptOf(state, slot) : undefined;
   const deliverOnce = isMarkedAtMostOnce(state, slot) || undefined;
-  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? isPod ?? lastAttempt ?? deliverOnce) === undefined) return "";
+  const waitsForTarget = (waitsByDefault(state, slot) && waitLeftMs(state, slot) > 0) || undefined;
+  const flag = isPod ?? deliverOnce ?? waitsForTarget;
+  if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? lastAttempt ?? flag) === undefined) return "";
   const upstream = after && upstreamRuns(state, definition, after, recordOf, { withErrors: hasDetails, isNeeded: true });
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
   const clockMs = news !== undefined ? state.clockMs : undefined;
   const known = live.originOf(slot) === REDRIVE ? knownSequence(state, slot) : sequence;
   const handler = { steps, lastAttempt, deliverOnce, continues: known === sequence ? undefined : executionId(state.idSpace, known) };
-  return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, isPod, takeover, alternative, ...handler });
+  return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, isPod, takeover, alternative, waitsForTarget, ...handler });
 }
 
 /** A definition up to this size lists few upstream jobs. Unless their results are large, they don't count toward the size of a batch. */

@@ -45,7 +45,8 @@ import { awaitsRunRoom } from "../run-room.ts";
 import { splitAbilityType } from "../../base/abilities.ts";
 import { abilityNames } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { isParked, targetOfRun } from "../target-waits.ts";
+import { isParked, targetOfJob, targetOfRun } from "../target-waits.ts";
+import { unansweredBy, withFreedSlots } from "../unanswered.ts";
 
 const NODES_NAMED = 3;
 export const ON_HOLD: WaitingFor = { reason: "self", text: "it is on hold until the outbox has sent its remaining rows" };
@@ -75,7 +76,7 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   if (isOnHold(state, job)) return holdWait(state, job);
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (awaitsRunRoom(state, job)) return { reason: "capacity", text: "waits for room: its namespace can't have more unfinished runs" };
-  if (!isFull(state, job, shared.spec)) return sharedWait(state, job, shared.spec);
+  if (!isFull(state, job, shared.spec)) return sharedWait(state, job, shared.spec) ?? answerWait(state, job, 0);
   return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec), state.live.sleepersOfJob.get(job));
 }
 
@@ -99,7 +100,7 @@ export function executionWaitsFor(state: State, slot: number): WaitingFor | unde
   const abilities = requiredAbilities(state, slot);
   const needs = { ...needsOf(state, slot), needsSteps: live.needsSteps(slot), abilities };
   const wait = sharedWait(state, job, needs) ?? otherNodeWait(state, slot, needs, () => eligibleNodes(state, needs));
-  if (wait !== undefined || !isSuspect(state, slot)) return wait;
+  if (wait !== undefined || !isSuspect(state, slot)) return wait ?? answerWait(state, job, slot);
   const text = `waits for its turn: it was lost with its node ${lostNodesOf(state, slot)} times, and such runs are retried apart`;
   return { reason: "slot", text };
 }
@@ -122,6 +123,20 @@ export const TARGET_WAIT = "waits for its target ";
 function targetWait(state: State, slot: number): WaitingFor {
   const until = formatInstant(state.live.timerAtMs[slot] as number);
   return { reason: "placement", text: `${TARGET_WAIT}${targetOfRun(state, slot)}, which is unreachable, until ${until} at the latest` };
+}
+
+/** For a run that has a free slot, and would have started by now. `slot` is 0 for a job that is due. */
+function answerWait(state: State, job: number, slot: number): WaitingFor | undefined {
+  const dueAtMs = (slot === 0 ? state.jobs.dueAtMs[job] : state.live.timerAtMs[slot]) as number;
+  const { jobType } = slot === 0 ? state.classOf(job).spec : state.classOfLive(slot);
+  if (jobType !== "http" || state.requests.targets.size === 0 || dueAtMs >= state.clockMs) return undefined;
+  const text = unansweredText(state, slot === 0 ? targetOfJob(state, job) : targetOfRun(state, slot));
+  return text === undefined ? undefined : { reason: "slot", text: TARGET_WAIT + text };
+}
+
+export function unansweredText(state: State, target: string): string | undefined {
+  const count = unansweredBy(state, target);
+  return count === 0 ? undefined : `${target}, which hasn't answered ${count === 1 ? "1 request" : `${count} requests`} yet`;
 }
 
 /** The hook's id follows. */
@@ -150,7 +165,7 @@ function sharedWait(state: State, job: number, pinned: RunNeeds): WaitingFor | u
   if (obstacle !== undefined) return { reason: obstacleReason[obstacle], text: obstacleText(state, job, obstacle) };
   const up = state.nodes.rows.filter(({ session }) => session !== 0);
   if (up.some((node) => hasRoomForJob(state, node, job, pinned))) return undefined;
-  const eligible = eligibleNodes(state, pinned);
+  const eligible = eligibleNodes(state, pinned).map((node) => withFreedSlots(state, node));
   if (eligible.length === 0) return { reason: "placement", text: explainNoNode(state, pinned) };
   const [running, slots] = [sumOf(eligible, ({ running: count }) => count), sumOf(eligible, (node) => node.slots)];
   if (running >= slots) return { reason: "slot", text: `no free slot: ${running} of ${slots} are in use` };

@@ -10,7 +10,7 @@ import { keepingWarning } from "../exit-codes.ts";
 import { BodyText, BodyValue, responseOutcome, parseRetryAfter, type ResponseHeaders } from "./response.ts";
 import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
-import { isOutage, type TargetWatch } from "./target-probes.ts";
+import { isRefusedByGuard, type TargetWatch } from "./target-probes.ts";
 import { BodyReason } from "../alerts/receiver-errors.ts";
 
 export type Sending = {
@@ -99,9 +99,11 @@ export class Exchange implements Dispatcher.DispatchHandler {
 
   /** `cause` is undefined if the attempt was aborted. */
   private failure(error: string, cause?: Error): RunOutcome {
-    const { watch } = this.sending;
-    if (watch === undefined || this.isSent || (cause !== undefined && !isOutage(cause))) return failedWith(error);
-    watch.missed(cause !== undefined);
+    const { watch, context } = this.sending;
+    if (this.isSent || context.hasSent) return failedWith(error);
+    // A run that can't wait has simply timed out.
+    if (cause === undefined ? watch === undefined : isRefusedByGuard(cause)) return failedWith(error);
+    watch?.missed(cause !== undefined);
     return { ok: false, error, isUnsent: true };
   }
 

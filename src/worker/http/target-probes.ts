@@ -1,19 +1,15 @@
-// Remembers the targets that jobs with `wait_for_target` couldn't reach from this node, and probes each until it accepts a connection
+// Remembers the targets that waiting runs couldn't reach from this node, and probes each until it accepts a connection
 // (H59). A probe passes the same guard as a request, and sends none.
 
 import type { buildConnector } from "undici";
 import { backoffMs } from "../../base/backoff.ts";
+import { PawlError } from "../../base/errors.ts";
 import { targetLimits } from "../../limits/targets.ts";
 import type { System, Timer } from "../../system.ts";
-import { isUnreachable } from "./circuit-breaker.ts";
-import { SlowLookupError } from "./dns.ts";
 
-/** What else an outage causes before a request is sent. The circuit breaker doesn't count these. */
-const PASSING = new Set(["EAI_AGAIN", "ECONNRESET", "ENETDOWN", "EADDRNOTAVAIL"]);
-
-/** Whether a connection failed for a reason that can pass. A name that doesn't exist, a bad certificate or a blocked address can't. */
-export function isOutage(error: Error): boolean {
-  return isUnreachable(error) || error instanceof SlowLookupError || ("code" in error && PASSING.has(String(error.code)));
+/** No other error tells an outage from a mistake: a resolver that is down can say "not found", and a firewall "not permitted". */
+export function isRefusedByGuard(error: Error): boolean {
+  return error instanceof PawlError && error.code === "forbidden";
 }
 
 /** How one request tells what it found. */
@@ -23,7 +19,7 @@ export type TargetWatch = {
   missed(isDown: boolean): void;
 };
 
-type Probe = { readonly url: URL; isDown: boolean; triedAtMs: number; failures: number; timer?: Timer };
+type Probe = { readonly url: URL; readonly forgetMs: number; isDown: boolean; triedAtMs: number; failures: number; timer?: Timer };
 
 export class TargetProbes {
   /** Gets the whole list after each change. */
@@ -39,8 +35,9 @@ export class TargetProbes {
     this.connect = connect;
   }
 
-  watch(target: string, url: URL): TargetWatch {
-    return { reached: () => this.forget(target), missed: (isDown) => this.missed(target, url, isDown) };
+  watch(target: string, url: URL, isSecret = false): TargetWatch {
+    const forgetMs = isSecret ? targetLimits.forgetSecretMs : targetLimits.forgetMs;
+    return { reached: () => this.forget(target), missed: (isDown) => this.missed(target, url, forgetMs, isDown) };
   }
 
   close(): void {
@@ -49,11 +46,11 @@ export class TargetProbes {
     this.probes.clear();
   }
 
-  private missed(target: string, url: URL, isDown: boolean): void {
+  private missed(target: string, url: URL, forgetMs: number, isDown: boolean): void {
     let probe = this.probes.get(target);
     if (probe === undefined) {
       if (this.isClosed || this.probes.size >= targetLimits.targetsMax) return;
-      this.probes.set(target, (probe = { url: new URL(url.origin), isDown: false, triedAtMs: 0, failures: 0 }));
+      this.probes.set(target, (probe = { url: new URL(url.origin), forgetMs, isDown: false, triedAtMs: 0, failures: 0 }));
       this.probeLater(target, probe);
     }
     probe.triedAtMs = this.system.monotonicMs();
@@ -63,12 +60,12 @@ export class TargetProbes {
   private probeLater(target: string, probe: Probe): void {
     const pauseMs = backoffMs(probe.failures++, targetLimits.probeMinMs, targetLimits.probeMaxMs);
     probe.timer = this.system.after(pauseMs, () => {
-      if (this.system.monotonicMs() - probe.triedAtMs >= targetLimits.forgetMs) return this.forget(target);
+      if (this.system.monotonicMs() - probe.triedAtMs >= probe.forgetMs) return this.forget(target);
       const { protocol, host, hostname, port } = probe.url;
       this.connect({ protocol, host, hostname: hostname.replace(/^\[|\]$/g, ""), port }, (error, socket) => {
         socket?.destroy();
         if (this.probes.get(target) !== probe) return;
-        if (error === null || !isOutage(error)) return this.forget(target);
+        if (error === null || isRefusedByGuard(error)) return this.forget(target);
         this.markDown(probe);
         this.probeLater(target, probe);
       });
