@@ -6,6 +6,10 @@ const spareTests = "test/planner/spare-slots.test.ts";
 const spare = "src/jobs/spare-slots.ts";
 const waitTests = "test/planner/targets.test.ts";
 const probeTests = "test/worker/target-probes.test.ts";
+const siteTests = "test/cluster/targets.test.ts";
+const slow = "src/planner/slow-targets.ts";
+const unanswered = "src/jobs/unanswered.ts";
+const rules = "src/jobs/target-waits.ts";
 const planner = "src/planner/targets.ts";
 const apply = "src/jobs/apply/target-waits.ts";
 
@@ -32,6 +36,48 @@ export const targets: readonly Mutant[] = [
   mutant("H58b", "spare slots are used before every member knows them", spareTests, {
     file: spare, find: ' && supports(state, "spareAlertSlots")', put: "",
   }),
+  mutant("H58d", "an unanswered request keeps its slot", "test/sim/targets.test.ts", {
+    file: "src/planner/planner.ts", find: "this.reserved.unanswered = unansweredAt(this.state, nowMs);", put: "",
+  }),
+  mutant("H58d", "the runs of a target that hangs hide those behind them", siteTests, {
+    file: "src/planner/planner.ts", find: "if (line.needs.target === target) return", put: "return",
+  }),
+  mutant("H58d", "backlogs that hang take all slots in turn", siteTests, {
+    file: slow, find: "if (this.trustedUntilMs.has(target)) return true;", put: "return true;",
+  }),
+  mutant("H58e", "a target takes the slots that its own requests have freed", siteTests, {
+    file: slow, find: "if ((own.get(node.session) ?? 0) >= node.slots) return false;", put: "",
+  }),
+  mutant("H58f", "a node frees any number of slots", siteTests, {
+    file: unanswered, find: "Math.min(unanswered.get(session) ?? 0, max)", put: "unanswered.get(session) ?? 0",
+  }),
+  mutant("H58f", "a request frees its slot again when it ends", waitTests, {
+    file: "src/planner/planner.ts", find: "this.reserved.unanswered.has(session) &&", put: "false &&",
+  }),
+  mutant("H58f", "a restart forgets the running requests", waitTests, {
+    file: "src/jobs/state.ts", find: "this.requests.started(slot, this.classOfLive(slot).jobType);", put: "",
+  }),
+  mutant("H58b", "slots are freed before every member knows that", waitTests, {
+    file: unanswered, find: ' || !supports(state, "freedSlots")', put: "",
+  }),
+  mutant("H12c", "a corrected URL has no effect", siteTests, {
+    file: "src/jobs/apply/applychanges.ts", find: "  correctRuns(state, job);", put: "",
+  }),
+  mutant("H12a", "a run that got a 503 takes a new definition", siteTests, {
+    file: "src/jobs/apply/applyitems.ts", find: "return !isUnavailable(text);", put: "return true;",
+  }),
+  mutant("H59i", "a 502 or 503 uses an attempt", siteTests, {
+    file: "src/dispatch/desk.ts", find: "if (isWaiting) item.outcome = resultOutcome.unsent;", put: "",
+  }),
+  mutant("H59i", "a run that waits by default is overtaken", siteTests, {
+    file: apply, find: "const keepsPlace = waitsByDefault(state, slot);", put: "const keepsPlace = false;",
+  }),
+  mutant("H59h", "an at-most-once request is repeated after a 503", siteTests, {
+    file: rules, find: " || isAtMostOnce(state, slot)", put: "",
+  }),
+  mutant("H59e", "a job with its own retry policy waits", siteTests, {
+    file: rules, find: " && hasDefaultRetry(spec)", put: "",
+  }),
   mutant("H59a", "a run that no node can send is started anyway", "test/sim/targets.test.ts", {
     file: planner, find: "if (this.reports.size === 0) return false;", put: "if (this.reports.size >= 0) return false;",
   }),
@@ -51,7 +97,7 @@ export const targets: readonly Mutant[] = [
     file: "src/jobs/apply/upsert.ts", find: "forgetTarget(state, kept);", put: "",
   }),
   mutant("H59c", "one node's report parks a run that another could send", waitTests, {
-    file: planner, find: "this.isHeldBack = reaching.length === 0", put: "this.isHeldBack = reaching.length < able.length",
+    file: planner, find: "mayPark = reaching.length === 0", put: "mayPark = reaching.length < able.length",
   }),
   mutant("H59d", "a request that was never sent uses an attempt", "test/sim/targets.test.ts", {
     file: "src/jobs/apply/applyitems.ts", find: "isUnsent && awaitTarget(", put: "false && awaitTarget(",
@@ -60,7 +106,7 @@ export const targets: readonly Mutant[] = [
     file: apply, find: "losses >= targetLimits.numberedMax", put: "false",
   }),
   mutant("H59e", "a run whose wait has run out is still handed back", waitTests, {
-    file: apply, find: "if (waitLeftMs(state, slot) <= 0) return false;", put: "",
+    file: apply, find: "if (!wasSent && waitLeftMs(state, slot) <= 0) return false;", put: "",
   }),
   mutant("H59f", "health overlooks parked runs", waitTests, {
     file: "src/jobs/health/stuck-runs.ts", find: "target: this.awaitingTargets(sample)", put: "target: []",
@@ -71,9 +117,9 @@ export const targets: readonly Mutant[] = [
     put: "if (false)",
   }),
   mutant("H59h", "a request that was written counts as unsent", probeTests, {
-    file: "src/worker/http/exchange.ts", find: " || this.isSent", put: "",
+    file: "src/worker/http/exchange.ts", find: "this.isSent || ", put: "",
   }),
   mutant("H59h", "a failed resend hides the request before it", probeTests, {
-    file: "src/worker/http.ts", find: "{ ...sending, watch: undefined }", put: "sending",
+    file: "src/worker/http.ts", find: "context: { ...sending.context, hasSent: true }, ", put: "",
   }),
 ];
