@@ -19,13 +19,7 @@ import type { SlowTargets } from "./slow-targets.ts";
 type Usable = (session: number) => boolean;
 type Report = { readonly targets: ReadonlySet<string>; readonly atMs: number };
 /** The first run of a line. `nodes` are those that it may use, if some report its target. */
-type Considered = {
-  readonly line: RunLine;
-  readonly item: number;
-  target?: string;
-  nodes?: readonly NodeRow[];
-  mayPark?: boolean;
-};
+type Considered = { readonly line: RunLine; readonly item: number; target?: string; nodes?: readonly NodeRow[]; mayPark?: boolean };
 /** Of the nodes that can take a run: those that support the field, and those of them that may reach its target. */
 type Reach = { readonly able: readonly NodeRow[]; readonly reaching: readonly NodeRow[] };
 

@@ -151,7 +151,10 @@ test("H58e: a slow target gets all its runs, in order, and as many at once as th
     assert.ok(site.open("slow") <= SLOTS);
     await site.pass(SECOND);
   }
-  assert.deepEqual(site.delivered, Array.from({ length: 5 * SLOTS }, (_, at) => `slow.${at + 1}`));
+  assert.deepEqual(
+    site.delivered,
+    Array.from({ length: 5 * SLOTS }, (_, at) => `slow.${at + 1}`),
+  );
 });
 
 test("H58f: an unanswered request still counts for its key and its queue", async () => {
@@ -214,7 +217,10 @@ test("H59e: other statuses, retry policies and schedules don't wait, and an at-m
     await site.add("down", 1, { schedule: { cron: "1 * * * *" } }),
   ];
   await site.pass(5 * MINUTE);
-  assert.deepEqual(ids.map((id) => site.sent(id)), [3, 1, 2, 2, 3]);
+  assert.deepEqual(
+    ids.map((id) => site.sent(id)),
+    [3, 1, 2, 2, 3],
+  );
 });
 
 test("H12c: a run takes a corrected URL, unless it has sent a request", async () => {

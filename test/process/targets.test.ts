@@ -8,7 +8,7 @@ import type { Client, NewJob } from "../../src/client/index.ts";
 import { listed } from "../support/listed.ts";
 import { freePorts, layOut, Pawl, TOKEN, until, type RealNode } from "../support/processes.ts";
 
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 20_000;
 const SLOTS = 10;
 
 /** Without a `status`, it never responds. */
@@ -51,9 +51,8 @@ test("a backlog of thousands for a target that hangs holds up nobody, on a membe
   const [hungPort, otherPort, upPort] = (await freePorts(3)) as [number, number, number];
   const [hung, other] = [await listen(t, hungPort), await listen(t, otherPort), await listen(t, upPort, 200)];
   const far = { placement: { tags: ["far"] } };
-  for (let from = 0; from < 3_000; from += 1_000) {
-    await client.jobs.submitMany(Array.from({ length: 1_000 }, (_, at) => job(`hung-${from + at}`, hungPort)));
-  }
+  const backlog = Array.from({ length: 3_000 }, (_, at) => job(`hung-${at}`, hungPort));
+  for await (const { errors } of client.jobs.import(backlog)) assert.deepEqual(errors, []);
   await until("every slot is taken", PATIENCE_MS, () => hung.paths.length >= SLOTS + 2);
   await client.jobs.submit(job("near", upPort));
   // With these, the worker runs more than twice its slots.

@@ -117,7 +117,8 @@ function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): E
 
 function unsentText(run: ExecutionView): string | undefined {
   const { jobType, error = "", attempt, losses } = run;
-  if (jobType === "http" && isUnavailable(error) && attempt === losses) return `Its target is unavailable, which used no attempt: ${error}.`;
+  if (jobType === "http" && isUnavailable(error) && attempt === losses)
+    return `Its target is unavailable, which used no attempt: ${error}.`;
   const reason = run.jobType === "http" ? whyUnsent(run) : undefined;
   if (reason === undefined) return undefined;
   const earlier = run.attempt > (run.losses ?? 0) ? " An earlier attempt failed, and may have done part of the work." : "";
