@@ -524,9 +524,8 @@ export class State {
       this.linkLive(slot);
       this.armLive(slot);
       if (!this.occupies(slot)) continue;
-      const job = live.job[slot] as number;
+      const [job, node] = [live.job[slot] as number, this.nodes.withSession(live.session[slot] as number)];
       countRunning(this, job, this.classOf(job), 1);
-      const node = this.nodes.withSession(live.session[slot] as number);
       if (node) countAt(node, this.classOfLive(slot), 1);
       this.requests.started(slot, this.classOfLive(slot).jobType);
     }

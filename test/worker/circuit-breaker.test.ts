@@ -80,7 +80,7 @@ test("an http job is handed back unsent, with a reason and a delay, until its ta
   const run = async (deliverOnce = false) => executor.run(contextOf({ url: `http://127.0.0.1:${port}/secret` }, { deliverOnce }).context);
   for (let n = 0; n < circuitFailures; n++) {
     const outcome = await run(n % 2 === 1);
-    assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: connection refused (ECONNREFUSED)` });
+    assert.deepEqual(outcome, { ok: false, error: `127.0.0.1:${port}: connection refused (ECONNREFUSED)`, isUnsent: true });
   }
   const until = new Date(system.wallMs() + circuitRestMinMs).toISOString();
   const error = `127.0.0.1:${port}: not attempted because 10 connections in a row failed; requests are on hold until ${until}`;

@@ -208,7 +208,7 @@ test("the signal ends dialling, waiting for a head and reading a body (H4)", asy
   const slow = dialling.run(contextOf({ url: "http://9.9.9.10/" }).context);
   await settled();
   system.advance(limits.connectTimeoutMs);
-  assert.deepEqual(await slow, { ok: false, error: "couldn't connect to 9.9.9.10 within 5 s" });
+  assert.deepEqual(await slow, { ok: false, error: "couldn't connect to 9.9.9.10 within 5 s", isUnsent: true });
   dialling.close?.();
 });
 
