@@ -135,6 +135,8 @@ export type JobSetChange = {
   readonly refusals: readonly { readonly id: string; readonly code: string; readonly message: string }[];
   /** The first ten changes that may repeat or undo work. They are also logged. */
   readonly warnings?: readonly { readonly id: string; readonly message: string }[];
+  /** How many more it cancelled during an attempt that still runs. They aren't retried, and count as completed if that completes. */
+  readonly leftRunning?: number;
   /** The summaries that run because the call cancelled their last items. `ids` has the first ten. */
   readonly releasedSummaries?: { readonly count: number; readonly ids: readonly string[] };
 };

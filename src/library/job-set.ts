@@ -23,6 +23,7 @@ type Operation = {
   readonly done: number;
   readonly refused: number;
   readonly left: number;
+  readonly left_running?: number;
   readonly refusals: readonly { readonly job_id: string; readonly code: string; readonly message: string }[];
   readonly warnings?: readonly { readonly job_id: string; readonly message: string }[];
   readonly released_summaries?: { readonly count: number; readonly job_ids: readonly string[] };
@@ -168,6 +169,7 @@ async function finished(link: ClusterLink, life: Lifetime, begun: Operation): Pr
     refused,
     refusals: refusals.map(({ job_id: jobId, code, message }) => ({ id: jobId, code, message })),
     ...(warnings && { warnings: warnings.map(({ job_id: jobId, message }) => ({ id: jobId, message })) }),
+    ...(operation.left_running !== undefined && { leftRunning: operation.left_running }),
     ...(released && { releasedSummaries: { count: released.count, ids: released.job_ids } }),
   };
 }

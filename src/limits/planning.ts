@@ -7,7 +7,7 @@ export const planLimits = {
   readsBehind: 65_536,
   /** Making a line costs as much as this many reads. */
   readsPerLine: 32,
-  /** Looks at waiting runs, and at deadlines. */
+  /** Looks at waiting runs, and at deadlines. Must exceed what `gates` and `idleWakes` can wake in vain. */
   scans: 16_384,
   /** Key lines whose rates allow a start again. */
   opens: 65_536,

@@ -24,6 +24,8 @@ export class Gates {
   private plan = 0;
   private nowMs = 0;
   private wakesLeft = 0;
+  /** For all queues together. If their tries could use up a plan's scans, the leader would never rest. */
+  private triesLeft = 0;
 
   constructor(onWake: (flow: Flow) => void) {
     this.onWake = onWake;
@@ -38,7 +40,7 @@ export class Gates {
     this.plan++;
     this.nowMs = nowMs;
     this.isBehind = false;
-    this.wakesLeft = planLimits.idleWakes;
+    this.wakesLeft = this.triesLeft = planLimits.idleWakes;
     for (const queue of this.relaxed) this.open(this.byCause.get(queue) as Gate | undefined);
     this.relaxed.clear();
     while (this.opensAtMs <= nowMs) this.open(this.timers.first);
@@ -116,8 +118,10 @@ export class Gates {
     share.wokenInPlan = this.plan;
     let left: number = planLimits.gates;
     for (const [gate, waiters] of share.waiters) {
-      if (left-- === 0) break;
-      if (gate.shutInPlan !== this.plan && gate.rotation.has(gate)) this.wakeLanes(waiters);
+      if (left-- === 0 || this.triesLeft <= 0) break;
+      if (gate.shutInPlan === this.plan || !gate.rotation.has(gate)) continue;
+      this.triesLeft -= waiters.lanes.size;
+      this.wakeLanes(waiters);
     }
   }
 
@@ -136,6 +140,7 @@ export class Gates {
 
   started(): void {
     this.wakesLeft++;
+    this.triesLeft++;
   }
 
   private wakeNext(gate: Gate): void {

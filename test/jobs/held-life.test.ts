@@ -17,10 +17,10 @@ const rules: Record<string, (shop: Shop, jobId: string, slot: number) => boolean
     shop.change({ kind: "redrive", jobId });
     return knownSequence(shop.machine.state, shop.machine.only(jobId)) === first;
   },
-  "a cancelled job whose attempt completes keeps its id"(shop, jobId, slot) {
+  "a cancelled job whose attempt completes counts as completed"(shop, jobId, slot) {
     shop.change({ kind: "cancel", jobId, running: "leave", finished: "leave" });
     shop.machine.result(slot, "completed");
-    return findEnded(shop.machine.state, jobId)?.keepsId === true;
+    return findEnded(shop.machine.state, jobId)?.status === "completed";
   },
   "a cancellation ends a dead letter"(shop, jobId, slot) {
     shop.machine.result(slot, "failed");

@@ -4,8 +4,57 @@ import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const steps = "test/planner/operations.test.ts";
 const copies = "test/planner/operationcopies.test.ts";
+const stops = "test/library/bulk-stops.test.ts";
+const withheld = "src/planner/withheld.ts";
+const outcomes = "src/jobs/apply/late-outcomes.ts";
 
 export const operating: readonly Mutant[] = [
+  mutant("H22h", "jobs start until a cancellation reaches them", "test/sim/stops.test.ts", {
+    file: "src/planner/planner.ts",
+    find: " || this.withheld.takes(line, item)",
+    put: "",
+  }),
+  mutant("H22h", "jobs start while a cancellation's entry is in flight", "test/sim/stops.test.ts", {
+    file: "src/cluster/answers/search/stopped-jobs.ts",
+    find: "[...rows, ...this.proposed.values()]",
+    put: "rows",
+  }),
+  mutant("H22h", "the children of a selected workflow start", stops, {
+    file: "src/cluster/answers/search/stopped-jobs.ts",
+    find: "reached.add(ancestor.job || each);",
+    put: "void ancestor;",
+  }),
+  mutant("H22h", "a stopped operation's jobs never start", stops, {
+    file: withheld,
+    find: "this.lines.enter(item, true);",
+    put: "void 0;",
+  }),
+  mutant("H22h", "a scheduled job escapes a cancellation by becoming due", stops, {
+    file: "src/jobs/apply/applyoperations.ts",
+    find: "dueMs > beganAtMs &&",
+    put: "dueMs < beganAtMs &&",
+  }),
+  mutant("H22h", "a paused job's queued run starts", stops, {
+    file: "src/jobs/apply/admission.ts",
+    find: '=== SCHEDULED && supports(state, "promptStops")',
+    put: "=== -1",
+  }),
+  mutant("H22h", "a resumed job's queued run never starts", stops, {
+    file: "src/jobs/apply/applychanges.ts",
+    find: "if (awaitsResume(state, slot)) state.armLive(slot);",
+    put: "",
+  }),
+  mutant("H22i", "a job whose attempt completes stays cancelled", stops, {
+    file: outcomes,
+    find: '...ended, status: "completed",',
+    put: "...ended,",
+  }),
+  mutant("H22i", "an operation counts a completed job as cancelled", stops, {
+    file: outcomes,
+    find: "done + Number(isCancelled)",
+    put: "done + 1",
+  }),
+  mutant("H22i", "a deleted job comes back as completed", stops, { file: outcomes, find: " || state.ties.of(job).isDeletedToo", put: "" }),
   mutant("H22a", "a repeated step changes its jobs again", steps, {
     file: "src/jobs/apply/applyoperations.ts",
     find: " && operation.at === at;",

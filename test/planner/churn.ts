@@ -8,6 +8,8 @@
 import assert from "node:assert/strict";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
+import { executionId } from "../../src/base/token.ts";
+import { awaitsResume } from "../../src/jobs/apply/admission.ts";
 import { applyEntry } from "../../src/jobs/apply/apply.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
@@ -275,6 +277,9 @@ export class Churn {
     for (let left = 3 * this.state.capacity.liveMax + DRAIN_ENTRIES_SPARE; left > 0; left--) {
       const { jobs, live, operations } = this.state;
       const enabled = usedIn(jobs.pool).filter((job) => jobs.enabled(job));
+      const withheld = usedIn(live.pool)
+        .filter((slot) => awaitsResume(this.state, slot))
+        .map((slot) => executionId(this.state.idSpace, live.sequence[slot] as number));
       const active = [...operations.rows.values()].filter(({ endedAtMs }) => endedAtMs === 0);
       if (enabled.length + active.length + live.pool.count === 0) return this.compare();
       this.nowMs += 200;
@@ -282,6 +287,7 @@ export class Churn {
         ...active.map(({ number }): Plannable => ({ kind: "end_operation", number })),
         ...enabled.map((job): Plannable => ({ kind: "pause", jobId: definitionOf(this.state, job).jobId })),
       ];
+      for (const id of withheld) requests.push({ kind: "cancel_execution", executionId: id });
       this.propose([], requests, this.results(1, "completed"), 4_096);
       while (this.inFlight.length > 0) this.commit();
     }

@@ -18,7 +18,7 @@
 //   I13                  followers.ts: jobs that run after others, dead letters, alerts
 //   I14                  tokens.ts: nothing is done for who was taken away, and what is done is written down
 //   I15                  checkpoints.ts: an attempt goes on where those before it got to
-//   I16                  manyjobs.ts: an operation changes each of its jobs once
+//   I16                  manyjobs.ts: an operation changes each of its jobs once, and none starts while a pause is on its way
 //   I17                  chainjudge.ts: a run follows its run
 //   I18                  turns.ts: only so many later runs go before one that has waited long
 //   I19                  sockets.ts: nobody asks for pre-votes early without evidence

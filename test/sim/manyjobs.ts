@@ -78,6 +78,7 @@ export class ManyJobs {
   }
 
   event({ type, job, generation }: StoredEvent): void {
+    if (type === "execution.started") this.checkStart(job);
     if ((type !== "job.paused" && type !== "job.resumed") || !this.state.jobs.is(job, generation, FIRST_REVISION)) return;
     if (!definitionOf(this.state, job).jobId.startsWith(PREFIX)) return;
     const newest = [...this.state.operations.rows.values()].findLast(isOwn);
@@ -86,6 +87,15 @@ export class ManyJobs {
     const changed = this.changed.get(number) ?? new Set();
     demand(!changed.has(job), "I16", `operation ${number} changed job ${job} twice`);
     this.changed.set(number, changed.add(job));
+  }
+
+  /** H22h. Once a job is paused, its triggered runs and its retries go on. */
+  private checkStart(job: number): void {
+    const { jobs, operations } = this.state;
+    const pause = [...operations.rows.values()].find((row) => isOwn(row) && row.action === "pause" && row.endedAtMs === 0);
+    if (pause === undefined || !jobs.pool.has(job) || jobs.has(job, jobFlags.paused)) return;
+    const { jobId } = definitionOf(this.state, job);
+    demand(!jobId.startsWith(PREFIX), "I16", `${jobId} started while operation ${pause.number} was pausing it`);
   }
 
   /** Called after each entry is applied. */

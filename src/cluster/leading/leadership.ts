@@ -460,8 +460,8 @@ export class Leadership {
     const starts = hasDue ? Math.min(most, this.members.diskPace?.startsMax(nowMs) ?? most) : most;
     const planned = reading.trusted && starts > 0 ? this.plan(out, reading.nowMs, nowMs, starts, results) : undefined;
     // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
-    const isClear = !hasDue && this.proposals.entriesInFlight === 0 && this.operations.stops.isEmpty;
-    if (isClear && changeBytes > 0 && this.wheel.nextWakeMs() > reading.nowMs) {
+    const isClear = !hasDue && this.proposals.entriesInFlight === 0;
+    if (isClear && changeBytes > 0 && this.operations.stops.isEmpty && this.wheel.nextWakeMs() > reading.nowMs) {
       out.command({ kind: "startNew", most, ...this.planner.pools.forNewJobs() });
     }
     const count = planned?.count ?? 0;

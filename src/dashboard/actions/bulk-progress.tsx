@@ -14,6 +14,7 @@ import { ActionButton } from "./buttons.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { nameOf } from "../app/job-names.ts";
+import { count } from "../../descriptions/humanize.ts";
 
 const RUNNING_POLL_MS = 1_000;
 const POLL_MS = 5_000;
@@ -102,6 +103,7 @@ function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide">
       {warnings.map(({ job_id: job, message }) => (
         <p key={job}>{message}.</p>
       ))}
+      {operation.left_running === undefined ? null : <p>Left running, without retries: {count(operation.left_running, "job")}.</p>}
       {released && (
         <p>
           Summaries that now run: {released.job_ids.map((job) => nameOf(job)).join(", ")}

@@ -78,7 +78,8 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   const { live } = state;
   if (!live.awaitsAttempt(slot) || (live.needsSteps(slot) && !supportsSteps(node))) return false;
   if (live.state[slot] === liveState.sleeping && (live.timerAtMs[slot] as number) > state.clockMs) return false;
-  if (runAhead(state, slot) !== 0 || (awaitsResume(state, slot) && supports(state, "promptStops"))) return false;
+  if (runAhead(state, slot) !== 0) return false;
+  if (awaitsResume(state, slot)) return false;
   if (!hasAbilities(node.offer, state.classOfLive(slot).jobType, requiredAbilities(state, slot))) return false;
   const onlyOnce = state.classOfLive(slot).delivery === "at_most_once";
   if (onlyOnce && (live.attempt[slot] as number) > uncountedAttempts(state, slot)) return false;
@@ -115,8 +116,10 @@ export function runAhead(state: State, slot: number): number {
 }
 
 /** Whether this is a paused job's scheduled run that hasn't begun. Only the age of a backlog decides whether such a run exists (H22h). */
-export function awaitsResume({ live, jobs }: State, slot: number): boolean {
-  return slot !== 0 && jobs.has(live.job[slot] as number, jobFlags.paused) && live.attempt[slot] === 0 && live.originOf(slot) === SCHEDULED;
+export function awaitsResume(state: State, slot: number): boolean {
+  const { live, jobs } = state;
+  if (slot === 0 || !jobs.has(live.job[slot] as number, jobFlags.paused)) return false;
+  return live.attempt[slot] === 0 && live.originOf(slot) === SCHEDULED && supports(state, "promptStops");
 }
 
 /** Whether the job already has its maximum number of live executions. */

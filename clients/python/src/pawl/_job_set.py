@@ -93,6 +93,8 @@ class JobSetChange:
     warnings: dict[str, str] = field(default_factory=dict)
     #: The summaries that run because the call cancelled their last items.
     released_summaries: ReleasedSummaries = field(default_factory=lambda: ReleasedSummaries(0, []))
+    #: How many more it cancelled during an attempt that still runs. They aren't retried, and count as completed if that completes.
+    left_running: int = 0
 
 
 class Connection(Protocol):
@@ -278,7 +280,7 @@ class JobSet(Generic[P]):
         warnings = {each["job_id"]: each["message"] for each in operation.get("warnings", [])}
         released = operation.get("released_summaries", {"count": 0, "job_ids": []})
         summaries = ReleasedSummaries(released["count"], released["job_ids"])
-        return _logged(JobSetChange(operation["done"], operation["refused"], refusals, warnings, summaries))
+        return _logged(JobSetChange(operation["done"], operation["refused"], refusals, warnings, summaries, operation.get("left_running", 0)))
 
 
 def _logged(change: JobSetChange) -> JobSetChange:

@@ -2033,6 +2033,7 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
     force: bool
     final: bool
     warnings: list[JobsBackfillResponseWarningsItem]
+    left_running: int
     released_summaries: CalendarsListResponseItemNeverDue
     backfill: JobsBackfillResponseBackfill
 
