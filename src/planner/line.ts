@@ -129,6 +129,8 @@ export class Flow {
   readonly hasSteps: boolean;
   /** Whether it holds due jobs that all wait while their namespace has no room for runs. */
   needsRunRoom = false;
+  /** The same for all flows whose runs need the same of a node. */
+  needsName = "";
   /** Starts that are proposed but not yet applied. */
   inFlight = 0;
   /** For a flow whose runs use steps: the value of a shared counter when the flow last started a run. The lowest value goes next. */

@@ -46,11 +46,13 @@ export class Shares {
     this.families.set(queue.family, parent);
     const share = this.queues.get(queue) ?? new QueueShare(queue, parent);
     this.queues.set(queue, share);
-    const name = `${priority} ${kind} ${isReady} ${needsRunRoom} ${needsKey(needs)}`;
+    const needsName = needsKey(needs);
+    const name = `${priority} ${kind} ${isReady} ${needsRunRoom} ${needsName}`;
     const known = share.flows.get(name);
     if (known) return known;
     const created = new Flow(share, priority, kind, isReady, needs.needsSteps === true);
     created.needsRunRoom = needsRunRoom;
+    created.needsName = needsName;
     share.flows.set(name, created);
     return created;
   }

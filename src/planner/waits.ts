@@ -10,7 +10,7 @@ import type { State } from "../jobs/state.ts";
 import { isSuspect } from "../jobs/suspects.ts";
 import type { QueueWaits, WaitReason, Waits } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
-import { Line, type Flow, type WaitList } from "./line.ts";
+import { Line, type WaitList } from "./line.ts";
 import { jobOf } from "./line-index.ts";
 import type { Lines } from "./lines.ts";
 import { readyNodeOf } from "../jobs/everynode.ts";
@@ -18,6 +18,7 @@ import { targetWaitMs } from "../jobs/target-waits.ts";
 
 type QueueTally = QueueWaits & { count: number; oldestDueAtMs: number; readonly reasons: Partial<Record<WaitReason, number>> };
 type Waiting = { readonly count: number; readonly reason: WaitReason; readonly dueAtMs: number };
+type Demand = { readonly spec: ClassSpec; readonly hasNode: boolean; count: number };
 type Queues = Map<QueueRow, QueueTally>;
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
@@ -38,16 +39,16 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
     steps: 0,
     capacity: 0,
   };
-  const hasNode = new Map<Flow, boolean>();
-  const needs = new Map<string, WorkerNeed & { count: number }>();
+  const demands = new Map<string, Demand>();
   const [full] = lines.all;
   const blockedByKeys = lines.countBlockedByKeys();
   for (const line of lines.all) {
     if (line.count === 0 || !(line instanceof Line)) continue;
     const { shared, flow } = line;
     const obstacle = sharedObstacle(state, shared, undefined, nowMs);
-    if (!hasNode.has(flow)) hasNode.set(flow, eligibleNodes(state, line.needs).length > 0);
-    const usual = obstacle === undefined ? (hasNode.get(flow) === true ? "slot" : "placement") : obstacleReason[obstacle];
+    const demand = demands.get(flow.needsName) ?? { spec: line.needs, hasNode: eligibleNodes(state, line.needs).length > 0, count: 0 };
+    demands.set(flow.needsName, demand);
+    const usual = obstacle === undefined ? (demand.hasNode ? "slot" : "placement") : obstacleReason[obstacle];
     const room = lines.lacksRoom(line) ? (flow.needsRunRoom ? "capacity" : "steps") : undefined;
     // The same precedence as in `sharedObstacle`.
     const byKey = room !== undefined || obstacle === "cluster_paused" ? 0 : (blockedByKeys.get(line) ?? 0);
@@ -66,7 +67,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
         const wait = { group: flow, progress, needs: line.needs, dueAtMs, throttledAtMs };
         forSamples(state, lines, line, runs, (job, some) => onSlotWait({ ...wait, job, count: some }));
       }
-      if (reason === "slot" || reason === "placement") addNeed(needs, line.needs, runs);
+      if (reason === "slot" || reason === "placement") demand.count += runs;
       const waiting = { count: runs, reason, dueAtMs };
       count(sums.queues, shared.queue, waiting);
       if (state.tellsSpace(shared)) count(queuesOf(sums, shared.space), shared.queue, waiting);
@@ -82,8 +83,7 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
     });
   }
   const spaces = Object.fromEntries([...sums.spaces].map(([{ name }, queues]) => [name, byName(queues)]));
-  const largest = [...needs.values()].sort((one, other) => other.count - one.count).slice(0, limits.needsToldMax);
-  return { queues: byName(sums.queues), reasons, spaces, needs: largest };
+  return { queues: byName(sums.queues), reasons, spaces, needs: largestNeeds(demands.values()) };
 }
 
 function oldestIn(lines: Lines, line: Line): number {
@@ -100,12 +100,14 @@ function forSamples(state: State, lines: Lines, line: Line, runs: number, visit:
   for (const item of lines.firstOf(line, size)) visit(jobOf(state, item), runs / size);
 }
 
-function addNeed(needs: Map<string, WorkerNeed & { count: number }>, spec: ClassSpec, count: number): void {
-  const requirement = needOf(spec);
-  const name = JSON.stringify(requirement);
-  const known = needs.get(name);
-  if (known === undefined) needs.set(name, { ...requirement, count });
-  else known.count += count;
+function largestNeeds(demands: Iterable<Demand>): WorkerNeed[] {
+  const needs = new Map<string, WorkerNeed>();
+  for (const { spec, count } of demands) {
+    const requirement = needOf(spec);
+    const name = JSON.stringify(requirement);
+    if (count > 0) needs.set(name, { ...requirement, count: count + (needs.get(name)?.count ?? 0) });
+  }
+  return [...needs.values()].sort((one, other) => other.count - one.count).slice(0, limits.needsToldMax);
 }
 
 function byName(queues: Queues): Record<string, QueueWaits> {

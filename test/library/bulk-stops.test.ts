@@ -12,6 +12,7 @@ const labels = { campaign: "2" };
 async function start(t: TestContext, names: readonly string[] = []) {
   const begun: string[] = [];
   const send = defineJob("send", {
+    queue: "default",
     async run(name: string) {
       begun.push(name);
       await pawl.delay("1s");
@@ -80,7 +81,7 @@ test("a job that is deleted by its id stays so, however its attempt ends", async
 
 test("no child starts once its workflow is selected", async (t) => {
   const { pawl, order, begun, begin } = await start(t);
-  for (const name of "xyz") await pawl.enqueue(order, name, { labels });
+  for (const name of "uvwxyz") await pawl.enqueue(order, name, { queue: ":orders" });
   await pawl.advance("500ms");
   const before = [...begun];
   await begin("cancel", { select: { job_type: "order" }, rate: 1 });

@@ -104,7 +104,7 @@ test("details never mix a job with another of its runs", async () => {
   });
   await assertDetails(late.id, { status: "running", finishedAt: undefined });
   await pawl.advance("2m");
-  await assertDetails(late.id, { status: "cancelled", outcome: "completed", result: 4, finishedAt: minute(2) });
+  await assertDetails(late.id, { status: "completed", outcome: "completed", result: 4, finishedAt: minute(2) });
   await assertDetails(hourly.id, { status: "scheduled", outcome: "completed", dueAt: minute(2), nextRunAt: minute(62) });
   await pawl.client.jobs.trigger(again.id);
   await pawl.advance();

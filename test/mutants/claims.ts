@@ -31,6 +31,11 @@ export const claims: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H17h", "each plan looks at every waiting queue", gated, { file: gates, find: "fewHeld : polls", put: "fewHeld : Infinity" }),
+  mutant("H17h", "the same few gates are tried in every plan", "test/sim/backlogs.test.ts", {
+    file: "src/planner/rotation.ts",
+    find: "const cursor = (this.cursor ??= this.values());",
+    put: "if (max > 0) return [...this].slice(0, max);\n    const cursor = this.values();",
+  }),
   mutant("H17h", "a queue's change doesn't open its gate", gated, { file: gates, find: "queue.awaitedBy = this.relaxed;", put: "" }),
   mutant("H17h", "a queue's rate doesn't open its gate", gated, { file: gates, find: "this.timers.place(gate);", put: "" }),
   mutant("H17e", "new queues starve a busy one", gated, { file: "src/planner/shares.ts", find: "_LAG = 1 / 2", put: "_LAG = 0" }),

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { CountedWaits } from "../../src/cluster/leading/counted-waits.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
@@ -118,4 +119,16 @@ test("a run that waits for its job's previous run says so; running and future ru
   assert.equal(jobWaitsFor(machine.state, machine.job("later")), undefined);
   const { reasons, queues } = leader.planner?.waits(machine.clockMs) ?? assert.fail("nobody leads");
   assert.deepEqual([reasons.self, queues], [1, { etl: { count: 1, oldestDueAtMs: NOON + 2 * SECOND, reasons: { self: 1 } } }]);
+});
+
+test("counts are kept in proportion to their cost, and cheap ones not at all", () => {
+  let [nowMs, counts] = [0, 0];
+  const counted = new CountedWaits(() => nowMs);
+  const ask = (costMs: number, mustCount = false): number => {
+    counted.get(() => ((nowMs += costMs), counts++, { queues: {}, reasons: {} }), mustCount);
+    return counts;
+  };
+  assert.deepEqual([ask(1), ask(1), ask(200), ask(200), ask(200, true)], [1, 2, 3, 3, 4]);
+  nowMs += 10_000;
+  assert.equal(ask(200), 5);
 });

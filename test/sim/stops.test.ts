@@ -69,6 +69,8 @@ for (const seed of seeds(1)) {
     test(`H22h: no job starts once a bulk ${action} is accepted after ${ageMs} ms, also across a failover (PAWL_SEED=${seed})`, async () => {
       const cluster = new Campaign({ seed, nodes: 3, faults: [], attached: 0 });
       await cluster.enqueue(ageMs);
+      // The leader goes on planning while the operation's entry is in flight.
+      cluster.network.weather = { ...cluster.network.weather, delayMs: 20 };
       await cluster.askedAt(await cluster.head(), 1_000, { kind: "operate", action, select: { prefix: "mail-" }, rate: RATE });
       assert.equal(cluster.operation?.endedAtMs, 0);
       const leader = await cluster.head();

@@ -56,6 +56,7 @@ import { newJobWaitsMs } from "../../jobs/apply/startnew.ts";
 import { nextTendingMs, tendCommand } from "../../planner/workflow-changes.ts";
 import { withCommandsMarked } from "../../planner/command-trust.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
+import { CountedWaits } from "./counted-waits.ts";
 
 /** Offers an entry to the log; undefined when it is not taken now. */
 export type Propose = (data: Uint8Array) => { index: number; term: number } | undefined;
@@ -126,6 +127,7 @@ export class Leadership {
   private reduedFrom = 0;
   private isTelling = false;
   private isTending = false;
+  private readonly counted = new CountedWaits(() => this.system.monotonicMs());
   private readonly dueCheck: DueCheck;
   private readonly operations: OperationRunner;
   private readonly calendarRefresh: CalendarRefresh;
@@ -325,7 +327,8 @@ export class Leadership {
   /** What is due and does not start, and why. */
   waits(onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
     const { leaving, silent, fitness } = this.desk;
-    return { ...this.planner.waits(this.clock.read().nowMs, onNoNode, onSlotWait), leaving, silent, unfit: fitness.unfit };
+    const waits = this.counted.get(() => this.planner.waits(this.clock.read().nowMs, onNoNode, onSlotWait), onNoNode !== undefined);
+    return { ...waits, leaving, silent, unfit: fitness.unfit };
   }
 
   private get waiting(): number {
