@@ -348,3 +348,12 @@ test("a request that was never sent isn't called a failed attempt, and a parked 
   );
   assert.match(next, /check the target/);
 });
+
+test("a 503 that used no attempt isn't called a failed one", async () => {
+  const cluster = new Cluster();
+  cluster.entry([{ kind: "raiseVersion", to: 8 }]);
+  cluster.create("hook", spec(at(NOON), { jobType: "http" }, { payload: { url: "https://cloud.test/" } }), NOON);
+  cluster.fire("hook", 0, cluster.session);
+  cluster.result(cluster.only("hook"), "unsent", NOON + HOUR, "HTTP 503");
+  assert.match((await cluster.why("hook"))[0], /Its target is unavailable, which used no attempt: HTTP 503/);
+});

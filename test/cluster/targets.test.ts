@@ -141,6 +141,19 @@ test("H58d: nor do several such backlogs, also after a failover", async () => {
   }
 });
 
+test("H58d: nor does one in a fair queue, and a key's later job still waits for its turn", async () => {
+  const site = await Site.opened();
+  await site.cluster.change(
+    { kind: "set", name: settingNames.queue("default"), value: { weight: 1, fair: true }, what: "queue" },
+    undefined,
+  );
+  for (let key = 0; key < 50; key++) await site.add("hung", 20, { concurrency_key: `k${key}` });
+  await site.add("up", 1, { concurrency_key: "k49" });
+  const free = await site.add("up", 1, { concurrency_key: "other" });
+  await site.pass(10 * SECOND);
+  assert.deepEqual(site.delivered, [free]);
+});
+
 test("H58e: a slow target gets all its runs, in order, and as many at once as the node has slots", async () => {
   const site = await Site.opened();
   site.hosts["slow"] = () => new Promise((resolve) => site.clock.after(8 * SECOND, () => resolve(succeeded)));

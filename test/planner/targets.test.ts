@@ -6,9 +6,11 @@ import { DAY_MS, MINUTE_MS } from "../../src/base/duration.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { targetOf } from "../../src/definition/targets.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { StuckRunWatch } from "../../src/jobs/health/stuck-runs.ts";
+import { StuckRunWatch, type SlotWait } from "../../src/jobs/health/stuck-runs.ts";
 import { countedAttempts } from "../../src/jobs/steps.ts";
 import { isParked } from "../../src/jobs/target-waits.ts";
+import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
+import { freedSlots } from "../../src/jobs/unanswered.ts";
 import { limits } from "../../src/limits.ts";
 import { targetLimits } from "../../src/limits/targets.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
@@ -296,4 +298,27 @@ test("H58f: the result of an unanswered request doesn't free its slot again", ()
   gateway.after(targetLimits.unansweredMs);
   const results = machine.resultsOf([machine.only("hung.0")], "completed");
   assert.deepEqual([gateway.starts, leader.plan(results)?.sessions.length ?? 0], [["hung", "plain"], 0]);
+});
+
+test("the health check names a target that keeps runs waiting because it doesn't answer", () => {
+  const gateway = new Gateway(1, 8);
+  const { machine, leader } = gateway;
+  gateway.send("hung", 3, byDefault);
+  const watch = new StuckRunWatch(machine.state);
+  const stuck = (): string[] => {
+    const slotWaits: SlotWait[] = [];
+    leader.planner?.waits(machine.clockMs, undefined, (wait) => void slotWaits.push(wait));
+    const found = watch.look({ nowMs: machine.clockMs, monotonicMs: leader.monotonicMs, slotWaits, silent: [] });
+    return found.map(({ count, example }) => `${count} ${example?.reason}`);
+  };
+  for (let step = 0; step < 20; step++) {
+    gateway.after(5 * SECOND);
+    stuck();
+  }
+  assert.deepEqual(stuck(), ["2 waits for its target http://hung.test, which hasn't answered 1 request yet"]);
+});
+
+test("H58f: a worker that hasn't declared more frees at most as many slots as it has, and would refuse further runs", () => {
+  const freed = (offer: object): number => freedSlots({ session: 1, slots: 2, worker: { offer } } as NodeRow, new Map([[1, 9]]));
+  assert.deepEqual([freed({}), freed({ freesSlots: true })], [2, 9]);
 });

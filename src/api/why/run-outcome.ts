@@ -232,7 +232,7 @@ function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
   return nowMs - dueAtMs > limits.aboutToStartMs;
 }
 
-const CHECK_TARGET = "check the target and the network; the run starts by itself once a node can connect";
+const CHECK_TARGET = "check the target and the network; the run starts by itself once the target answers";
 
 export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Explanation {
   const { job } = facts;
