@@ -384,7 +384,7 @@ function queueCalls(caller: Caller, json: Json) {
     });
   return {
     /** All, by name, fetched page by page while they are read. */
-    list: (read: ReadOptions = {}) => pages<Queue>(caller, `${API}/queues`, read),
+    list: (read: ReadOptions = {}) => pages<Queue>(caller, `${API}/queues`, { ...read, limit: limits.pageMax }),
     get: (name: string, read: ReadOptions = {}) => json<Queue>({ method: "GET", path: path(name, queryOf(read)) }),
     set: (name: string, settings: QueueChange, options?: QueueChangeOptions) => change<Queue>("PUT", path(name), options, settings),
     /** Takes back what was set; its jobs stay in it. */

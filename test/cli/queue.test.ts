@@ -59,6 +59,15 @@ test("queue ls shows running and waiting counts, and who paused a queue", async 
   );
 });
 
+test("queue ls asks for the largest pages, because each sorts all queues", async (t) => {
+  const fake = await fakeServer(t, { "GET /api/v1/queues": { body: [plain] } });
+  await ranWith(["queue", "ls"], { env: fake.env });
+  assert.deepEqual(
+    fake.asked.map(({ url }) => url),
+    ["/api/v1/queues?limit=1000"],
+  );
+});
+
 test("drain waits for the node to be idle, up to --wait, and reports how many runs remain", async (t) => {
   let polls = 0;
   const node = (running: number): object => ({ node_id: "b", state: "up", session: 1, slots: 4, running, tags: [], draining: null });

@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { DAY_MS } from "../../src/base/duration.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { Shortlist } from "../../src/cluster/answers/search/shortlist.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";
 import { BodyPlay } from "../jobs/bodyplay.ts";
-import { Machine, smallCapacity } from "../jobs/machine.ts";
+import { at, Machine, smallCapacity } from "../jobs/machine.ts";
 import { coldOf, historyOf } from "./answering.ts";
 
 const PAGE = 4;
@@ -16,6 +17,7 @@ const lists = {
   "dead letters, newest first": { kind: "dead_letters", sort: "-time", filter: {} },
   "dead letters, oldest first": { kind: "dead_letters", sort: "time", filter: {} },
   "jobs by name": { kind: "jobs", sort: "name", filter: {} },
+  "jobs by next run": { kind: "jobs", sort: "next_run", filter: {} },
   "unfinished jobs, newest first": { kind: "jobs", sort: "-time", filter: { countedAs: ["scheduled", "waiting"] } },
 } as const;
 type List = (typeof lists)[keyof typeof lists];
@@ -108,6 +110,17 @@ test("a job that no longer matches is left out, and one that was added at the en
   reader.play.run(idOf(20));
   reader.add("newest");
   assert.deepEqual(await reader.read(), [...reader.expected.filter((id) => id !== idOf(20)), "newest"]);
+});
+
+test("a job whose next run has moved to a later page is listed there", async () => {
+  const reader = new Reader(lists["jobs by next run"], 40);
+  const { play } = reader;
+  const move = (number: number, days: number): unknown =>
+    play.set(idOf(number), play.specOf({ schedule: at(play.machine.clockMs + days * DAY_MS) }));
+  for (let number = 30; number < 40; number++) move(number, 2);
+  await reader.read(2);
+  move(20, 1);
+  assert.deepEqual(await reader.read(), reader.expected.toSpliced(30, 0, idOf(20)).toSpliced(20, 1));
 });
 
 test("a scan serves pages only for a bounded time, however often they come", async () => {

@@ -19,12 +19,16 @@ export class ReadAhead {
     this.system = system;
   }
 
-  /** `place` tells the list and how far it has come. The last page always scans, so that it has what was added meanwhile. */
-  take(id: string, place: string, limit: number): PageSource {
+  /**
+   * `place` tells the list and how far it has come. The last page always scans, so that it has what was added meanwhile. So does a page
+   * with a position that isn't current, because its job may have moved to a later page.
+   */
+  take(id: string, place: string, limit: number, isCurrent: (position: Position) => boolean = () => true): PageSource {
     const key = `${id} ${place}`;
     const kept = this.kept.get(key);
     this.kept.forget(key);
-    const ahead = kept && this.system.monotonicMs() - kept.atMs <= limits.readAheadKeptMs ? kept : undefined;
+    const isFresh = kept !== undefined && this.system.monotonicMs() - kept.atMs <= limits.readAheadKeptMs;
+    const ahead = isFresh && kept.positions.slice(0, limit).every(isCurrent) ? kept : undefined;
     if (ahead !== undefined && ahead.positions.length > limit) return ahead;
     return { size: Math.max(limit, Math.min(limits.readAheadMax, limits.readAheadGrowth * (ahead?.size ?? limit))) };
   }

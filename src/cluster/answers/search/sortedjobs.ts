@@ -52,7 +52,9 @@ export class SortedJobs {
     const [given = "", round, after = ""] = place.split("/");
     if (Number(round) >= limits.sortRoundsMax) throw new PawlError("unprocessable", "sort: too many jobs; add a filter", { field: "sort" });
     const isAhead = after !== "" && this.readsAhead(sort, filter);
-    const source = isAhead ? this.ahead.take(given, placeIn(sort, after, filter), limit) : { size: limit };
+    const isCurrent = ({ job, rank }: Position): boolean =>
+      !isByNextRun(sort) || (this.state.jobs.pool.has(job) && this.nextRunRank(sort, job) === rank);
+    const source = isAhead ? this.ahead.take(given, placeIn(sort, after, filter), limit, isCurrent) : { size: limit };
     const { positions, size } = source;
     if (positions !== undefined) return this.pageOf(sort, { ...source, positions }, true, filter, limit);
     const scanId = round === "0" ? String(Math.floor(this.system.random() * 2 ** 32)) : given;
@@ -68,9 +70,9 @@ export class SortedJobs {
     return { items: [], cursor: `s:${scanId}/${Number(round) + 1}/${after}` };
   }
 
-  /** Next runs change too often to be kept, and a page of finished jobs by time needs no whole scan. */
+  /** A page of finished jobs by time needs no whole scan. */
   private readsAhead(sort: JobSort, filter: JobFilter): boolean {
-    return isByName(sort) || (isByTime(sort) && !(filter.status !== undefined && mayHaveEnded(filter) && hasZones(this.state)));
+    return !(isByTime(sort) && filter.status !== undefined && mayHaveEnded(filter) && hasZones(this.state));
   }
 
   private begin(sort: JobSort, filter: JobFilter, size: number, after: Position | undefined): Scan {
@@ -82,7 +84,7 @@ export class SortedJobs {
   }
 
   private sinkFor(sort: JobSort, after: Position | undefined, first: Shortlist<Position>): JobSink {
-    const { jobs, skips, everyNode } = this.state;
+    const { jobs } = this.state;
     const compare = orderOf(sort);
     const offer = (position: Position): void => {
       if (after === undefined || compare(position, after) > 0) first.add(position);
@@ -107,11 +109,19 @@ export class SortedJobs {
     // Equal ranks go by row, which needs no definition.
     return {
       active: (job) => {
-        const isPlain = !skips.has(job) && !everyNode.isParent(job);
-        offer({ id: "", rank: rankOf(sort, isPlain ? jobs.dueAtMs[job] : nextRunOf(this.jobs.show(job))), job });
-        return isPlain ? "quick" : undefined;
+        offer({ id: "", rank: this.nextRunRank(sort, job), job });
+        return this.isPlain(job) ? "quick" : undefined;
       },
     };
+  }
+
+  private nextRunRank(sort: JobSort, job: number): number {
+    return rankOf(sort, this.isPlain(job) ? this.state.jobs.dueAtMs[job] : nextRunOf(this.jobs.show(job)));
+  }
+
+  /** Whether the job's next run is its row's due time. */
+  private isPlain(job: number): boolean {
+    return !this.state.skips.has(job) && !this.state.everyNode.isParent(job);
   }
 
   private async pageOf(sort: JobSort, found: Ahead, isMore: boolean, filter: JobFilter, limit: number): Promise<Page<JobView>> {
