@@ -88,7 +88,7 @@ test("bulk calls change what their filter selects, and say how many", async (t) 
   await pawl.client.queues.resume("held");
   await pawl.advance();
   assert.deepEqual(done.sort(), ["completed", "failed", "retrying", "sleeping"]);
-  assert.deepEqual(await jobs.cancel(), changed(3));
+  assert.deepEqual(await jobs.cancel(), { ...changed(2), leftRunning: 1 });
   assert.deepEqual(await jobs.counts(), { ...none, running: 1 });
   assert.deepEqual([await pawl.jobs().cancel(), await theirs()], [changed(1), before]);
 });
@@ -100,7 +100,10 @@ test("cancel() leaves the namespace's alerts alone, also while one retries its m
   await add("with steps", { retry: { attempts: 1 } });
   await pawl.advance("10m");
   assert.equal((await pawl.jobs().counts()).retrying, 2);
-  assert.deepEqual([await pawl.jobs().cancel({ status: "retrying" }), await pawl.jobs().cancel()], [changed(1), changed(6)]);
+  assert.deepEqual(
+    [await pawl.jobs().cancel({ status: "retrying" }), await pawl.jobs().cancel()],
+    [changed(1), { ...changed(5), leftRunning: 1 }],
+  );
   assert.notEqual((await pawl.client.jobs.get("pager")).status, "cancelled");
 });
 
@@ -109,7 +112,7 @@ test("a cancelled job's attempt is counted and listed until a later cancel stops
   const labels = { user: "bob" };
   await add("running", { key: "bob", labels });
   await pawl.advance();
-  assert.deepEqual(await jobs.cancel({ status: "running" }), changed(2));
+  assert.deepEqual(await jobs.cancel({ status: "running" }), { ...changed(0), leftRunning: 2 });
   assert.deepEqual(
     [await jobs.cancel({ labels }), await listed(jobs, { status: "cancelled", labels })],
     [changed(0), ["cancelled running"]],

@@ -110,7 +110,9 @@ export class JobApi {
   /** The reply to a bulk move, once its operation has had time to finish. */
   async bulkReply(): Promise<string> {
     const [newest] = await this.send<Body[]>("GET", "/operations");
-    return newest?.["status"] === "done" ? `changed ${newest["done"]}` : String(newest?.["status"]);
+    return newest?.["status"] === "done"
+      ? `changed ${Number(newest["done"]) + Number(newest["left_running"] ?? 0)}`
+      : String(newest?.["status"]);
   }
 
   /** Oldest first. */

@@ -34,6 +34,8 @@ export type Run = {
   /** Why the current attempt is the last. */
   lastBecause?: "replaced" | "deleted";
   wasDeleted?: boolean;
+  /** Its job was cancelled during this attempt, and counts as completed if it completes. */
+  mayComplete?: boolean;
   /** The run was stopped, but its handler goes on. */
   isStopping?: boolean;
   /** A set replaced it before anybody cancelled it, so it gets no hook. */
@@ -153,6 +155,9 @@ export function endRun(model: Model, run: Run, ending: Ending): void {
   }
   if (job?.generation !== run.generation) return;
   decideId(model, job, run, ending, getsHook);
+  if (run.mayComplete && run.lastBecause !== "replaced" && ending === "completed") {
+    Object.assign(job, { isDeleted: false, isPaused: false, idClaim: undefined });
+  }
   if (!run.isExtra && run.lastBecause !== "replaced") job.outcome = { ending, payload: run.payload };
   job.lastEnding = ending;
   if (!run.isExtra || ending !== "cancelled") job.ending = ending;
@@ -241,6 +246,8 @@ const isUnderWay = (run: Run): boolean => run.hasSteps && run.attempts > 0;
 
 function mustWait(model: Model, run: Run): boolean {
   if (awaitsHook(model)) return true;
+  const isScheduled = run.generation === model.job?.generation && run.attempts === 0 && !run.isExtra && !run.isRedrive;
+  if (isScheduled && model.job?.isPaused === true) return true;
   const others = model.runs.filter((other) => other !== run && other.generation === run.generation);
   if (others.some((other) => other.lastBecause === "replaced")) return true;
   const ahead = others.filter((other) => isExecuting(other) || (isUnderWay(other) && !isUnderWay(run)));

@@ -106,6 +106,9 @@ const hasOneRun = (job: Job, model: Model): boolean =>
 
 function cancel(job: Job, model: Model): string {
   job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
+  const [run, other] = ownRuns(model);
+  const isLast = hasOneRun(job, model) && job.nextMs === Infinity && !job.isDue && !job.isDeleted && other === undefined;
+  if (isLast && run !== undefined && isExecuting(run)) run.mayComplete = !run.isExtra || run.isRedrive === true;
   if (!mayKeepId(model) || !hasOneRun(job, model) || job.isDeleted) return remove(job, model);
   const letter = job.deadLetter;
   const hasWorked = letter !== undefined && (letter.hasSteps || letter.isExtra || letter.ending === "unknown" || model.hasHooks === true);

@@ -6,6 +6,7 @@ import { fullHistory } from "../../src/api/why/past-state.ts";
 import { causeAt, searchRange } from "../../src/api/why/cause.ts";
 import type { Cause, Facts } from "../../src/api/why/facts.ts";
 import { TimeFormatter } from "../../src/api/why/moment.ts";
+import { awaitsResume } from "../../src/jobs/apply/admission.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -116,7 +117,7 @@ export class Causes {
     if (runs.length === 0 && (sequence !== undefined || code === "missed" || code === "skipped" || code === "unknown")) return;
     const facts: Facts = { ...known, runs };
     const cause = causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });
-    const live = slot === 0 ? undefined : state.occupies(slot) ? "running" : "waiting";
+    const live = slot === 0 ? undefined : state.occupies(slot) ? "running" : awaitsResume(state, slot) ? "paused" : "waiting";
     const wanted = code ?? live ?? this.ends.get(sequence as number);
     this.compared++;
     demand(cause.code === wanted, "H23", `why ${job.jobId} at ${atMs}: ${cause.code}, ${cause.text} It should be: ${wanted}`);

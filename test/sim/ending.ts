@@ -2,6 +2,7 @@
 // have, a new write and a new read succeed at every node, everything that was due has its record, and nobody waits (liveness, I3).
 
 import { PawlError } from "../../src/base/errors.ts";
+import { awaitsResume } from "../../src/jobs/apply/admission.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import { limits } from "../../src/limits.ts";
 import { stateName } from "../../src/storage/state.ts";
@@ -237,12 +238,13 @@ async function standsStill(simulation: Simulation): Promise<void> {
   bodiesAgree(nodes, nodes.length < simulation.nodes.length, judge.reference);
 }
 
-/** I3: a live execution is young, or its timer lies ahead. */
+/** I3: a live execution is young, or its timer lies ahead, or its job is paused. */
 function nothingHangs({ judge, nodes: all, remotes, world }: Simulation): void {
   const { wallMs } = world;
   const { state } = judge.reference;
   const { live, nodes } = state;
   for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
+    if (awaitsResume(state, slot)) continue;
     const late = wallMs - (live.timerAtMs[slot] as number);
     const what = `execution ${live.sequence[slot]} in state ${live.state[slot]} is ${Math.round(late)} ms past its timer`;
     demand(late < (live.state[slot] === liveState.queued ? 15_000 : 5000), "I3", what);

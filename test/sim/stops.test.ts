@@ -66,7 +66,7 @@ for (const seed of seeds(1)) {
     ["cancel", 2_000],
     ["pause", 11_000],
   ] as const) {
-    test(`H22h: no job starts once a bulk ${action} is accepted after ${ageMs} ms, also across a failover (PAWL_SEED=${seed})`, async () => {
+    test(`H22h: no job starts after a bulk ${action} at ${ageMs} ms, also across a failover (PAWL_SEED=${seed})`, async () => {
       const cluster = new Campaign({ seed, nodes: 3, faults: [], attached: 0 });
       await cluster.enqueue(ageMs);
       // The leader goes on planning while the operation's entry is in flight.

@@ -8,6 +8,7 @@ import type { State } from "../state.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
 import { changeEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
+import { origin } from "./executions.ts";
 
 const COMPLETED = endings.indexOf("completed");
 
@@ -17,7 +18,8 @@ export function awaitOutcome(state: State, job: number): void {
   const slot = jobs.liveHead[job] as number;
   const isLastRun = jobs.has(job, jobFlags.oneShot) && jobs.liveCount[job] === 1 && jobs.dueAtMs[job] === 0;
   if (!isLastRun || !state.occupies(slot) || live.isReplaced(slot) || state.classOf(job).spec.everyNode === true) return;
-  if (supports(state, "promptStops")) state.ties.change(job, { cancelledBy: 0 });
+  // A paused job has no due time either, but its own run may be still to come.
+  if (live.originOf(slot) !== origin.trigger && supports(state, "promptStops")) state.ties.change(job, { cancelledBy: 0 });
 }
 
 /** Called when a cancelled job is deleted. It then stays so. */
