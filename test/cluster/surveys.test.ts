@@ -215,7 +215,12 @@ test("a preview describes the jobs that the operation then changes", async () =>
     const changed = before.filter((job) => !after.has(stateOf(job)));
     const [operation] = state.operations.rows.values();
     const paused = changed.filter((job) => job.spec.paused).length;
-    assert.deepEqual(summed(parts), { total: operation?.done, refused: operation?.refused, paused, managed: 0 });
+    assert.deepEqual(summed(parts), {
+      total: (operation?.done ?? 0) + (operation?.leftRunning ?? 0),
+      refused: operation?.refused,
+      paused,
+      managed: 0,
+    });
     for (const jobId of parts.flatMap(({ sample }) => sample)) assert.ok(idsOf(changed).includes(jobId), jobId);
   });
   await fc.assert(property, { numRuns });

@@ -1,7 +1,7 @@
 // Explains the outcome or current status of a run.
 
 import { advice } from "../../base/values.ts";
-import { JOB_PAUSED, operationIn } from "../../jobs/views/stop-waits.ts";
+import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";

@@ -4,6 +4,7 @@
 import { advice } from "../../base/values.ts";
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { JOB_PAUSED } from "../../definition/stop-waits.ts";
 import type { Client, Triggered } from "../../client/index.ts";
 import type { Context } from "../context.ts";
 import { exitCodeOf } from "../exitcodes.ts";
@@ -145,6 +146,7 @@ async function endDryRun(action: JobAction, ids: readonly string[], options: Opt
 async function tellIfRunContinues(id: string, client: Client, { io }: Context): Promise<void> {
   const job = await bestEffort(client.jobs.get(id));
   if (job?.status !== "queued" && job?.status !== "running") return;
+  if (job.waiting_for?.text === JOB_PAUSED.text) return;
   const ways = `${advice`queue pause ${job.queue ?? "QUEUE"}`} holds it, and \`pawl execution cancel ${job.execution_id}\` stops it`;
   io.stderr.write(`${plain(`note: its run continues. ${ways}`)}\n`);
 }

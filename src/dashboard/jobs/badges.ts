@@ -10,7 +10,7 @@ export function badgesOf(
   const { copies, copy_of: parent, managed_by: manager, skips = [] } = job;
   const skipped = skips.map(({ by, reason }) => `Skipped by ${by}${reason === "" ? "" : `: ${reason}`}`).join("; ");
   return [
-    ...(job.paused && job.status !== "paused" ? [{ word: "paused", detail: "The job is paused, but its run continues" }] : []),
+    ...(job.paused && job.status !== "paused" ? [{ word: "paused", detail: "The job is paused, but a run that has begun continues" }] : []),
     ...(copies === undefined ? [] : [{ word: "every node", detail: copies.text }]),
     ...(parent === undefined ? [] : [{ word: "copy", detail: `The copy of ${parent} for one node` }]),
     ...(manager === undefined ? [] : [{ word: "managed", detail: `Managed by pawl apply --name ${manager}` }]),

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { JOB_PAUSED } from "../../definition/stop-waits.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { operand, typeable } from "../../base/values.ts";
 import { cancelOnlyRun, cancelRun, type Action } from "../actions/actions.ts";
@@ -63,7 +64,7 @@ export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
       </Head>
       {job.description === "" ? null : <p class="about">{job.description}</p>}
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
-      {job.paused && run !== undefined && isOpen(run) ? <PausedNotice job={job} /> : null}
+      {job.paused && run !== undefined && isOpen(run) && job.waiting_for?.text !== JOB_PAUSED.text ? <PausedNotice job={job} /> : null}
       {run === undefined ? null : <RunNotices run={run} />}
       {run === undefined ? null : <FinalFailure run={run} letter={letter.body} />}
       <div class="two run-page">

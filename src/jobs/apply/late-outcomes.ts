@@ -8,9 +8,10 @@ import type { State } from "../state.ts";
 import { findDeleted } from "../tables/deletedrows.ts";
 import { changeEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { origin } from "./executions.ts";
 
 const COMPLETED = endings.indexOf("completed");
+/** Must match `origin` in executions.ts. */
+const TRIGGER = 1;
 
 /** Called before a job is cancelled, rather than deleted. */
 export function awaitOutcome(state: State, job: number): void {
@@ -19,7 +20,7 @@ export function awaitOutcome(state: State, job: number): void {
   const isLastRun = jobs.has(job, jobFlags.oneShot) && jobs.liveCount[job] === 1 && jobs.dueAtMs[job] === 0;
   if (!isLastRun || !state.occupies(slot) || live.isReplaced(slot) || state.classOf(job).spec.everyNode === true) return;
   // A paused job has no due time either, but its own run may be still to come.
-  if (live.originOf(slot) !== origin.trigger && supports(state, "promptStops")) state.ties.change(job, { cancelledBy: 0 });
+  if (live.originOf(slot) !== TRIGGER && supports(state, "promptStops")) state.ties.change(job, { cancelledBy: 0 });
 }
 
 /** Called when a cancelled job is deleted. It then stays so. */

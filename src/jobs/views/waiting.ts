@@ -39,7 +39,7 @@ import { listedNodes } from "./nodes.ts";
 import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
 import { runKind } from "../tables/livetable.ts";
-import { JOB_PAUSED } from "./stop-waits.ts";
+import { JOB_PAUSED } from "../../definition/stop-waits.ts";
 import { roomWait } from "./steps.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { splitAbilityType } from "../../base/abilities.ts";

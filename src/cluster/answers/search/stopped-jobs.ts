@@ -5,7 +5,7 @@ import { ancestorsOf } from "../../../jobs/families/relatives.ts";
 import type { State } from "../../../jobs/state.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { isAtLetters, stopsJobs, type OperationFields, type OperationRow } from "../../../jobs/tables/operations.ts";
-import { operationWait } from "../../../jobs/views/stop-waits.ts";
+import { operationWait } from "../../../definition/stop-waits.ts";
 import type { JobView } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
 import type { Stops } from "../../../planner/withheld.ts";

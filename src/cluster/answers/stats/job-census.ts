@@ -2,6 +2,7 @@
 // others are looked at, in short steps.
 
 import { countingEnds } from "../../../definition/spec.ts";
+import { awaitsResume } from "../../../jobs/apply/admission.ts";
 import { countedAs } from "../../../jobs/counted.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isStopped } from "../../../jobs/refresh.ts";
@@ -95,13 +96,13 @@ export class JobCensus {
   private conditionOf(job: number): Condition {
     const { jobs, everyNode, alerts } = this.state;
     const isPaused = jobs.has(job, jobFlags.paused) && !jobs.has(job, jobFlags.held);
-    if (jobStatus(this.state, job) === "paused") return "paused";
+    if (jobStatus(this.state, job) === "paused" || awaitsResume(this.state, jobs.liveHead[job] as number)) return "paused";
     const condition = this.conditionOfClass(this.state.classOf(job));
     if (everyNode.isParent(job)) return condition === "without_node" && everyNode.countOf(job) === 0 ? condition : "idle";
     const waitedMs = this.nowMs - this.readyAtMs(job);
     // A per-node copy can only be waiting for its own node, which is already shown as down.
     if (condition === "without_node" && waitedMs >= 0 && !everyNode.copies.has(job)) return "stranded";
-    // A paused one-off job's run continues, so it can still lack a node.
+    // A paused one-off job's retries continue, so it can still lack a node.
     if (isPaused) return "paused";
     if (jobs.has(job, jobFlags.dead)) return "failing";
     if (jobs.has(job, jobFlags.held)) return "idle";

@@ -1,11 +1,11 @@
 // Explains why a run that is paused, or is about to be paused or cancelled, doesn't start (H22h).
 
-import type { OperationRow } from "../tables/operations.ts";
-import type { WaitingFor } from "../views.ts";
+type Wait = { readonly reason: "paused"; readonly text: string };
+type Stopping = { readonly number: number; readonly action: string; readonly by: { readonly principal: string } };
 
-export const JOB_PAUSED: WaitingFor = { reason: "paused", text: "its job is paused" };
+export const JOB_PAUSED: Wait = { reason: "paused", text: "its job is paused" };
 
-export function operationWait({ number, action, by }: Pick<OperationRow, "number" | "action" | "by">): WaitingFor {
+export function operationWait({ number, action, by }: Stopping): Wait {
   return { reason: "paused", text: `operation ${number}, which ${by.principal} began, is about to ${action} it` };
 }
 
