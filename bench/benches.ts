@@ -27,6 +27,7 @@ import { benchStart } from "./start.ts";
 import { benchSteps } from "./steps.ts";
 import { benchSubmit } from "./submit.ts";
 import { benchPeak, benchQuiet, benchSustained } from "./sustained.ts";
+import { benchTenfold } from "./tenfold.ts";
 import { benchWaiting } from "./waiting.ts";
 import { benchWorkers } from "./workers.ts";
 import { benchWaiters, benchWorkflows } from "./workflows.ts";
@@ -63,6 +64,7 @@ export const benches: readonly Bench[] = [
   { name: "operations", about: "ten million jobs paused by one command", run: benchOperations },
   { name: "submit", about: "2,000 single creates a second from 50 clients", nodes: [1, 3], run: benchSubmit },
   { name: "apply", about: "100,000 jobs planned by `pawl apply`", run: benchApply },
+  { name: "tenfold", about: "everyday operations at a usual size and at ten times that", run: benchTenfold },
   { name: "logins", about: "wrong passwords while jobs run", run: benchLogins },
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },

@@ -11,12 +11,22 @@ import { BenchCluster } from "./cluster.ts";
 import { type BenchOptions, type Figure, figuresOf, known, type Scale } from "./figure.ts";
 import { during, totalUs } from "./window.ts";
 
-const python = process.env["PAWL_TEST_PYTHON"] ?? "python3";
+export const python = process.env["PAWL_TEST_PYTHON"] ?? "python3";
 const WAIT_MAX_MS = 300_000;
 const POLL_MS = 50;
 
 export function hasPython(): boolean {
   return spawnSync(python, ["-c", "import sys; assert sys.version_info >= (3, 9)"]).status === 0;
+}
+
+export function pythonEnv(servers: readonly string[], token: string): NodeJS.ProcessEnv {
+  return {
+    PATH: process.env["PATH"],
+    PYTHONPATH: join(import.meta.dirname, "..", "clients", "python", "src"),
+    PYTHONDONTWRITEBYTECODE: "1",
+    PAWL_SERVER: servers.join(","),
+    PAWL_TOKEN: token,
+  };
 }
 
 export async function benchPython(scale: Scale, { jobs = scale === "full" ? 100_000 : 100 }: BenchOptions): Promise<Figure[]> {
@@ -33,13 +43,10 @@ export async function benchPython(scale: Scale, { jobs = scale === "full" ? 100_
 
 async function measure(cluster: BenchCluster, client: Client, kind: string, jobs: number): Promise<Figure[]> {
   const nodes = await cluster.leaderFirst();
-  const env = {
-    PATH: process.env["PATH"],
-    PYTHONPATH: join(import.meta.dirname, "..", "clients", "python", "src"),
-    PYTHONDONTWRITEBYTECODE: "1",
-    PAWL_SERVER: nodes.map((node) => node.api).join(","),
-    PAWL_TOKEN: cluster.token,
-  };
+  const env = pythonEnv(
+    nodes.map((node) => node.api),
+    cluster.token,
+  );
   const worker = spawn(python, [join(import.meta.dirname, "python_worker.py"), kind], { env, stdio: ["pipe", "pipe", "inherit"] });
   const [closed, lines] = [once(worker, "close"), createInterface(worker.stdout)[Symbol.asyncIterator]()];
   const cpuSeconds = async (): Promise<number> => {
