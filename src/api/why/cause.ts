@@ -110,7 +110,8 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const { jobId, endedAtMs, status } = job;
   const { schedule } = job.spec;
   if (endedAtMs === undefined) return undefined;
-  const deleted = status === "completed" ? undefined : past?.turns.findLast(({ did }) => did === "delete");
+  // An attempt that completes overrides the cancellation (H22i).
+  const deleted = status === "completed" && atMs >= endedAtMs ? undefined : past?.turns.findLast(({ did }) => did === "delete");
   const isDeleted = deleted !== undefined || status === "cancelled";
   const overMs = deleted?.atMs ?? endedAtMs;
   if (atMs < overMs) return undefined;
