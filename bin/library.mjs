@@ -19,6 +19,24 @@ function write(name, text) {
   files.add(name);
 }
 
+/**
+ * Bundles the client of ws. It is CommonJS, and an ES module has no `require`, so each of its Node.js modules is passed on by a static
+ * import.
+ */
+const webSocketClient = {
+  name: "ws",
+  setup({ onResolve, onLoad }) {
+    const lib = join(root, "node_modules", "ws", "lib");
+    onResolve({ filter: /^ws$/ }, () => ({ path: join(lib, "websocket.js") }));
+    onResolve({ filter: /^[a-z]+$/ }, ({ path, importer }) => (importer.startsWith(lib) ? { path, namespace: "required" } : undefined));
+    onResolve({ filter: /^imported$/ }, ({ importer }) => ({ path: importer, namespace: "imported" }));
+    onLoad({ filter: /./, namespace: "required" }, () => ({ contents: 'module.exports = require("imported").default;' }));
+    onLoad({ filter: /./, namespace: "imported" }, ({ path }) => ({ contents: `export { default } from "node:${path}";` }));
+  },
+};
+// These turn off its optional native addons.
+const define = { "process.env.WS_NO_BUFFER_UTIL": "true", "process.env.WS_NO_UTF_8_VALIDATE": "true" };
+
 /** ES modules share their common code in one more file, which must not need Node.js either. */
 async function bundle(entries, format, extension) {
   // oxfmt-ignore
@@ -26,6 +44,7 @@ async function bundle(entries, format, extension) {
     absWorkingDir: join(root, "src", "library"), entryPoints: entries, platform: "node", format, target: "node20",
     splitting: format === "esm", outdir: ".", chunkNames: "shared", outExtension: { ".js": extension },
     bundle: true, packages: "external", minifyWhitespace: true, write: false, metafile: true, logLevel: "warning",
+    plugins: [webSocketClient], define,
   });
   for (const [name, { imports }] of Object.entries(metafile.outputs)) {
     const foreign = imports.find(({ path, external }) => external && !(name.startsWith("index.") && path.startsWith("node:")));
@@ -53,6 +72,7 @@ copyTypes("library/index");
 const libs = ["es2022", "esnext.disposable"].map((lib) => `/// <reference lib="${lib}" />\n`).join("");
 for (const name of ["index.d.ts", "index.d.mts"]) write(name, `${libs}export * from "./types/library/index.js";\n`);
 copyFileSync(join(root, "LICENSE"), join(folder, "LICENSE"));
+write("ws-license.txt", readFileSync(join(root, "node_modules", "ws", "LICENSE")));
 copyFileSync(join(root, "clients", "node", "README.md"), join(folder, "README.md"));
 
 const { version, license } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));

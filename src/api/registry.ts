@@ -5,6 +5,7 @@
 // (A18) Each row says which permission it needs, where, and of a change how it is written down. One that does not is no `Route`: it does
 //       not compile.
 
+import type { EventEmitter } from "node:events";
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
@@ -60,7 +61,7 @@ export type CallLink = {
   readonly peer: FastifyRequest["socket"];
   readonly headers: FastifyRequest["headers"];
   /** Emits "close". */
-  readonly response: FastifyReply["raw"];
+  readonly response: EventEmitter & { readonly writableEnded: boolean };
   isClosed(): boolean;
 };
 
@@ -147,11 +148,14 @@ export function routeName(route: Pick<Route, "method" | "path">): string {
   return `${route.method} ${route.path}`;
 }
 
+/** What is known of a request before its body is read. */
+export type Arrival = Pick<FastifyRequest, "headers" | "ip" | "host">;
+
 /** Who sent a request. `hold`: an answer without an end, which ends when he may not have it any more. */
 export type Asker = {
-  of(request: FastifyRequest): Requester;
-  addressOf(request: FastifyRequest): string;
-  hold(request: FastifyRequest, stream: Readable): void;
+  of(request: Arrival): Requester;
+  addressOf(request: Arrival): string;
+  hold(request: Arrival, stream: Readable): void;
 };
 
 /** Registers the table. Call it once, before anything else can add routes. */
@@ -165,7 +169,6 @@ export function mount(app: FastifyInstance, routes: readonly Route[], asker: Ask
       throw new PawlError("config", `the route ${each} ${url} ${why}`);
     }
   });
-  app.setValidatorCompiler(({ schema, httpPart }) => validator(schema as TSchema, httpPart === "body"));
   app.setSerializerCompiler(() => (value) => JSON.stringify(value));
   for (const row of routes) mountRoute(app, row, asker);
 }
@@ -178,12 +181,15 @@ export function routeOf(request: FastifyRequest): Route | undefined {
 
 /** The methods that the table has for a path of a request. */
 export function methodsOf(routes: readonly Route[], path: string): Method[] {
-  const asked = path.split("/");
-  const fits = (row: Route): boolean => {
-    const parts = row.path.split("/");
-    return parts.length === asked.length && parts.every((part, i) => part === asked[i] || (part.startsWith("{") && asked[i] !== ""));
-  };
-  return routes.filter(fits).map((row) => row.method);
+  return routes.filter((row) => paramsIn(row, path, String) !== undefined).map((row) => row.method);
+}
+
+/** The parameters in a request's path, or undefined if it isn't the route's. */
+export function paramsIn(row: Route, path: string, decode = decodeURIComponent): Record<string, string> | undefined {
+  const [parts, asked] = [row.path.split("/"), path.split("/")];
+  const fits = (part: string, i: number): boolean => part === asked[i] || (part.startsWith("{") && asked[i] !== "");
+  if (parts.length !== asked.length || !parts.every(fits)) return undefined;
+  return Object.fromEntries(parts.flatMap((part, i) => (part.startsWith("{") ? [[part.slice(1, -1), decode(asked[i] as string)]] : [])));
 }
 
 function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
@@ -203,17 +209,11 @@ function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
       querystring: row.query,
       response: { ...answersOf(row), default: content("application/problem+json", problem) },
     },
-    // What has not been read cannot be checked.
-    ...(row.isList ? { validatorCompiler: validatorOfQuery } : {}),
-    ...(row.isSecret === true ? { validatorCompiler: silentValidator } : {}),
-    ...(row.secretField === undefined ? {} : { validatorCompiler: validatorHiding(row.secretField) }),
-    ...(row.revised === undefined ? {} : { validatorCompiler: validatorOfBoth(row.revised) }),
+    validatorCompiler: validatorCompilerOf(row),
     handler: async (request, reply) => {
       if (row.body === undefined) refuseBody(request.body);
       if (row.isList && !request.body) throw unsupported(NDJSON);
-      const asked = callOf(row, request, asker.of(request), asker.addressOf(request));
-      const call = row.reach === "list" && !row.change ? { ...asked, origin: { ...asked.origin, signal: hangUpOf(reply) } } : asked;
-      const result = await row.handle(row.isLongPoll ? { ...call, link: linkOf(request, reply) } : call);
+      const result = await handleRequest(row, request, asker.of(request), asker.addressOf(request), linkOf(request, reply));
       if (result.body instanceof Readable) asker.hold(request, result.body);
       if (request.method !== "HEAD" || !(result.body instanceof Readable)) return answer(reply, result);
       result.body.destroy();
@@ -222,9 +222,24 @@ function mountRoute(app: FastifyInstance, row: Route, asker: Asker): void {
   });
 }
 
-function hangUpOf({ raw }: FastifyReply): AbortSignal {
+export function validatorCompilerOf(row: Route): (part: { schema: unknown; httpPart?: string | undefined }) => Validator {
+  if (row.revised !== undefined) return validatorOfBoth(row.revised);
+  if (row.secretField !== undefined) return validatorHiding(row.secretField);
+  if (row.isSecret === true) return silentValidator;
+  // What has not been read cannot be checked.
+  return row.isList ? validatorOfQuery : ({ schema, httpPart }) => validator(schema as TSchema, httpPart === "body");
+}
+
+/** For a request that has been admitted and checked (A12). */
+export function handleRequest(row: Route, request: Asked, caller: Requester, from: string, link: CallLink): Promise<Result> | Result {
+  const asked = callOf(row, request, caller, from);
+  const call = row.reach === "list" && !row.change ? { ...asked, origin: { ...asked.origin, signal: hangUpOf(link) } } : asked;
+  return row.handle(row.isLongPoll ? { ...call, link } : call);
+}
+
+function hangUpOf({ response }: CallLink): AbortSignal {
   const hangUp = new AbortController();
-  raw.once("close", () => raw.writableEnded || hangUp.abort());
+  response.once("close", () => response.writableEnded || hangUp.abort());
   return hangUp.signal;
 }
 

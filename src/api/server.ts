@@ -21,7 +21,6 @@ import { recorded } from "./access/audited-actions.ts";
 import { superseding } from "./access/later-copies.ts";
 import { checkListening, checkToken } from "./auth.ts";
 import type { Backend } from "./backend.ts";
-import { starting } from "./http/startup-server.ts";
 import { BodyStream } from "./bodystream.ts";
 import { bulkRoutes } from "./bulk.ts";
 import { clusterRoutes } from "./cluster.ts";
@@ -41,7 +40,7 @@ import { ForcedRemovals, removalCluster } from "./routes/forced-removal.ts";
 import { FollowedOutputs } from "./routes/follow-output.ts";
 import { insight } from "./routes/stats.ts";
 import { parseBody } from "./json.ts";
-import { closeAfter, connectionLimit } from "./http/client-connections.ts";
+import { closeAfter, connectionLimit, noConnectionFree } from "./http/client-connections.ts";
 import { linger } from "./http/lingering-close.ts";
 import { TrustedProxies } from "./http/proxies.ts";
 import { occurrenceRoutes } from "./routes/occurrences.ts";
@@ -51,7 +50,7 @@ import { whyRoutes } from "./why/routes.ts";
 import { backfillRoutes, operationRoutes } from "./routes/operations.ts";
 import { surveyRoutes } from "./routes/surveys.ts";
 import { previewRoutes } from "./preview.ts";
-import { HttpRefusal, problemOf } from "./problem.ts";
+import { HttpRefusal, problemOf, type ProblemAnswer } from "./problem.ts";
 import { haltRoutes } from "./routes/pause-drain.ts";
 import { jobTypeRoutes } from "./routes/job-types.ts";
 import { namespaceRoutes } from "./routes/namespaces.ts";
@@ -62,12 +61,16 @@ import type { Route } from "./registry.ts";
 import { SharedAnswers } from "./http/response-cache.ts";
 import { takeRoutes } from "./workers/take-route.ts";
 import { workerRoutes } from "./routes/workers.ts";
-import { WorkerSockets } from "./workers/websockets.ts";
+import { WORKERS_PATH, WorkerSockets } from "./workers/websockets.ts";
 import { resultRoutes } from "./results/routes.ts";
 import { backupScheduleRoutes } from "./backups/routes.ts";
-import { CLOCK_HEADER } from "../base/clock-header.ts";
 import { withWallClock } from "../system/wall-clock.ts";
 import { RemovalDrains } from "./routes/removal-drain.ts";
+import { STREAM_PATH } from "../protocol/stream.ts";
+import { admission } from "./admission.ts";
+import { serveUpgrades } from "./http/upgrades.ts";
+import type { StreamParts } from "./stream/requests.ts";
+import { streamRoute, Streams } from "./stream/sockets.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -113,7 +116,6 @@ export async function createApi(options: ApiOptions): Promise<Api> {
   const access = accessTo({ ...options, hasTls: options.tls !== undefined, ...tokens, warn, proxies });
   const { app, connections } = bareServer(options, access, proxies);
   const workers = backend.workers && new WorkerSockets(backend, backend.workers, system, access, connections);
-  workers?.serve(app.server);
   const taking = takeRoutes({ backend, system, access, connections });
   const results = resultRoutes({ backend, system, access, connections });
   const streams = eventStreams(backend, system);
@@ -153,12 +155,13 @@ export async function createApi(options: ApiOptions): Promise<Api> {
     ...backupScheduleRoutes(backend, system),
     ...workerRoutes(backend),
     ...taking.routes,
-    ...clusterRoutes(backend, options.system, connections, removals, () => access.metrics(), documentFor),
+    streamRoute,
+    ...clusterRoutes(backend, options.system, connections, removals, () => access.metrics() + sockets.metrics(), documentFor),
   ];
   const routes = rows.map((row) => shared.of(superseding(recorded(discreet(row), backend, system, warn), backend)));
-  guard(app, access, backend, system);
+  const sockets = guard(app, { routes, admit: admission(access, backend, system), access, connections, system }, workers);
   answerFailures(app, routes, system);
-  closeWith(app, [streams, looking, followed, access, workers, taking, results, removals.forced, removals.drains]);
+  closeWith(app, [streams, looking, followed, access, workers, taking, results, sockets, removals.forced, removals.drains]);
   mount(app, [...routes, ...(options.dashboard === true ? dashboardRoutes(backend.inbox !== undefined) : [])], access);
   await app.ready();
   return {
@@ -222,7 +225,7 @@ function bareServer({ tls, logger, system }: ApiOptions, access: Access, proxies
   // After the hook that asks for credentials.
   app.addHook("preParsing", (request, reply, _payload, done) => {
     if (routeOf(request)?.permission === "public" || connections.serve(request.raw.socket, reply.raw)) return done();
-    done(new PawlError("overloaded", "all of this node's connections are in use; retry shortly, or try another node"));
+    done(noConnectionFree());
   });
   // Set on the server itself: with TLS it is one of HTTP/2 that takes HTTP/1.1 too, and knows them under no option.
   const { headersTimeoutMs: headersTimeout, requestTimeoutMs: requestTimeout, keepAliveMs: keepAliveTimeout } = limits;
@@ -302,26 +305,19 @@ function renewCertificate(server: unknown, { key, cert }: { readonly key: string
 }
 
 /** Checks token, permission and origin of every request, known route or not, before its body is read (A16). */
-function guard(app: FastifyInstance, access: Access, backend: Backend, system: System): void {
-  const { selfId } = backend.memberApi();
+function guard(app: FastifyInstance, parts: Omit<StreamParts, "problemFor">, workers: WorkerSockets | undefined): Streams {
   const check = (request: FastifyRequest, reply: FastifyReply): void => {
     reply.header("x-content-type-options", "nosniff").header("cache-control", "no-store");
-    const route = routeOf(request);
-    if (route?.permission === "public" && !route.change) return;
-    const { isUnavailable, isStarting } = backend.health();
-    if (isUnavailable === true) closeAfter(reply);
-    if (isStarting === true) {
-      throw starting(selfId);
-    }
-    if (route?.permission === "public") return;
-    const caller = access.identify(request);
-    reply.header("pawl-node", selfId);
-    // A caller that counts from its own clock learns the node's, so that it can say when the job runs.
-    const ownMs = backend.time?.ownMs() ?? (request.headers[CLOCK_HEADER] === undefined ? undefined : Math.floor(system.wallMs()));
-    if (ownMs !== undefined) reply.header(CLOCK_HEADER, ownMs);
-    access.admit(request, caller, route, isChange(request));
+    const early = { header: (name: string, value: string) => reply.header(name, value), closeAfter: () => closeAfter(reply) };
+    parts.admit(request, routeOf(request), isChange(request), early);
   };
   app.addHook("onRequest", (request, reply, done) => settle((error) => done(error ?? undefined), () => check(request, reply)));
+  const problemFor: StreamParts["problemFor"] = (error, changes, url) =>
+    noted(error, changes, { method: "POST", url, log: app.log }, parts.system);
+  const streams = new Streams({ ...parts, problemFor });
+  const upgrades = new Map([[STREAM_PATH, streams.upgrade]]);
+  serveUpgrades(app.server, workers === undefined ? upgrades : upgrades.set(WORKERS_PATH, workers.admit.bind(workers)));
+  return streams;
 }
 
 function isChange(request: FastifyRequest): boolean {
@@ -339,10 +335,15 @@ function answerFailures(app: FastifyInstance, routes: readonly Route[], system: 
   });
 }
 
-function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, system: System): FastifyReply {
-  const { problem, headers, unexpected } = problemOf(withStaleHint(error, request), isChange(request));
-  if (unexpected) request.log.error({ err: error, method: request.method, url: request.url }, "a request failed");
+function noted(error: unknown, changes: boolean, request: Pick<FastifyRequest, "method" | "url" | "log">, system: System): ProblemAnswer {
+  const answer = problemOf(error, changes);
+  if (answer.unexpected) request.log.error({ err: error, method: request.method, url: request.url }, "a request failed");
   if (error instanceof BugError) system.soon(() => raise(error));
+  return answer;
+}
+
+function fail(request: FastifyRequest, reply: FastifyReply, error: unknown, system: System): FastifyReply {
+  const { problem, headers } = noted(withStaleHint(error, request), isChange(request), request, system);
   if (request.body instanceof BodyStream) request.body.leave();
   if (problem.code === "no_quorum") closeAfter(reply);
   linger(request.raw, system);

@@ -112,8 +112,8 @@ const nodeRooms = [
 
 /** Packages and Node modules with one home. Rooms that are pure import no other package than those named for them here. */
 export const homes: Readonly<Record<string, readonly string[]>> = {
-  "node:http": ["net", "api"],
-  "node:https": ["net", "api"],
+  "node:http": ["net", "api", "library"],
+  "node:https": ["net", "api", "library"],
   "node:http2": ["net", "api"],
   "node:tls": ["base", "net", "api", "worker", "library"],
   "classic-level": ["storage"],

@@ -7,7 +7,6 @@
 import type { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import type { FastifyRequest } from "fastify";
 import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
@@ -15,7 +14,7 @@ import { refuseCrossSite } from "../auth.ts";
 import type { TrustedProxies } from "../http/proxies.ts";
 import { groupRoutes } from "../oidc/group-routes.ts";
 import { createOidc } from "../oidc/routes.ts";
-import type { Asker, Route } from "../registry.ts";
+import type { Arrival, Asker, Route } from "../registry.ts";
 import { signInRoutes } from "../routes/sign-in.ts";
 import { auditRoutes } from "./audit-routes.ts";
 import { BackOff } from "./login-backoff.ts";
@@ -34,12 +33,12 @@ export type Access = Asker & {
   /** Counts of rejected credentials, for /metrics. */
   metrics(): string;
   /** Authenticates the request, or throws an "unauthorized" error. */
-  identify(request: FastifyRequest): Requester;
+  identify(request: Arrival): Requester;
   ofHeaders(headers: IncomingHttpHeaders, address: string): Requester;
   /** Calls `end` when the connection's credential is no longer valid. */
   holdOpen(connection: EventEmitter, headers: IncomingHttpHeaders, caller: Requester, end: () => void): void;
   /** Checks the caller's permission and rate limit. Throws "forbidden" or "overloaded". */
-  admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void;
+  admit(request: Arrival, caller: Requester, route: Route | undefined, isChange: boolean): void;
   close(): void;
 };
 
@@ -53,7 +52,7 @@ export type AccessOptions = Omit<CallersOptions, "refusals"> & {
 
 export function accessTo(options: AccessOptions): Access {
   const { backend, system, warn, proxies } = options;
-  const addressOf = ({ ip, headers }: FastifyRequest): string => proxies.callerOf(ip, headers);
+  const addressOf = ({ ip, headers }: Arrival): string => proxies.callerOf(ip, headers);
   const refusals = new Refusals(system, warn);
   const callers = new Callers({ ...options, refusals });
   const rows = { backend, people: callers.people };
@@ -89,7 +88,7 @@ class RequestGuard {
   private readonly callers: Callers;
   private readonly isRotating: boolean;
   private readonly rates: RateLimiter;
-  private readonly known = new WeakMap<FastifyRequest, Requester>();
+  private readonly known = new WeakMap<Arrival, Requester>();
 
   constructor(callers: Callers, system: System, isRotating: boolean) {
     this.callers = callers;
@@ -98,7 +97,7 @@ class RequestGuard {
     this.held = new OpenStreams(system);
   }
 
-  admit(request: FastifyRequest, caller: Requester, route: Route | undefined, isChange: boolean): void {
+  admit(request: Arrival, caller: Requester, route: Route | undefined, isChange: boolean): void {
     const { "sec-fetch-site": site, origin, "idempotency-key": key } = request.headers;
     if ((site !== undefined || origin !== undefined) && (caller.isBrowser || isChange)) {
       refuseCrossSite({ site: [site].flat()[0], origin, host: request.host });
@@ -114,12 +113,12 @@ class RequestGuard {
     this.known.set(request, caller);
   }
 
-  of(request: FastifyRequest): Requester {
+  of(request: Arrival): Requester {
     return this.known.get(request) ?? nobody;
   }
 
   /** Closes the stream when the credential becomes invalid or its rights change. A client that still has access can reconnect. */
-  hold(request: FastifyRequest, stream: Readable): void {
+  hold(request: Arrival, stream: Readable): void {
     const caller = this.known.get(request);
     if (caller !== undefined) this.holdOpen(stream, request.headers, caller, () => stream.destroy());
   }

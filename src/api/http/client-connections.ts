@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import type { FastifyReply } from "fastify";
+import { PawlError } from "../../base/errors.ts";
 import { Exposition } from "../../base/exposition.ts";
 import { formatCount, orElse } from "../../base/values.ts";
 import type { Finding } from "../../jobs/health/facts.ts";
@@ -13,6 +14,10 @@ export function connectionLimit(processLimits = orElse(() => readFileSync("/proc
   const files = /^Max open files +(\d+)/m.exec(processLimits)?.[1];
   const clients = files === undefined ? limits.connectionsMax : Math.min(Math.floor(Number(files) / 2), limits.connectionsRaisedMax);
   return Math.max(clients, limits.connectionsMax) + limits.connectionsSpare;
+}
+
+export function noConnectionFree(): PawlError {
+  return new PawlError("overloaded", "all of this node's connections are in use; retry shortly, or try another node");
 }
 
 export function connectionMetrics({ open, busy, max, evicted }: ConnectionUse): string {

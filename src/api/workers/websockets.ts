@@ -26,7 +26,6 @@ import { need } from "../access/authentication.ts";
 import type { Backend } from "../backend.ts";
 import type { Connections } from "../../net/connections.ts";
 import { FORWARDED_FOR } from "../http/proxies.ts";
-import { problemOf } from "../problem.ts";
 import { PREFIX } from "../registry.ts";
 import { parseHello, parseOffer } from "./hello.ts";
 import { parseTargets, serveRequest, validResults } from "./socket-requests.ts";
@@ -41,7 +40,6 @@ const CONNECTIONS = 2 ** 48 - 1;
 /** RFC 6455 close codes: "going away" and "policy violation". */
 const code = { leaving: 1001, refused: 1008 } as const;
 
-type Server = { on(event: "upgrade", listener: (request: IncomingMessage, socket: Duplex, head: Buffer) => void): unknown };
 type Attempt = { readonly token: number; readonly sinks: Map<number, OutputSink>; readonly isCommand?: boolean };
 
 function sequenceOf(executionId: string): number {
@@ -115,21 +113,8 @@ export class WorkerSockets {
     return this.lines.size;
   }
 
-  serve(server: Server): void {
-    server.on("upgrade", (request, socket, head) => {
-      socket.on("error", () => socket.destroy());
-      try {
-        this.admit(request, socket, head);
-      } catch (error) {
-        refuse(socket, error);
-      }
-    });
-  }
-
-  private admit(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const { url = "", headers } = request;
-    const peer = request.socket;
-    if (url.split("?", 1)[0] !== WORKERS_PATH) throw new PawlError("not_found", `there is nothing to connect to at ${url.slice(0, 100)}`);
+  admit(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    const { headers, socket: peer } = request;
     const caller = this.access.ofHeaders(headers, peer.remoteAddress ?? "");
     if (headers.origin !== undefined || caller.isBrowser) throw new PawlError("forbidden", "a browser can't be a worker");
     need(caller, "worker:run", "*");
@@ -319,12 +304,4 @@ export class WorkerSockets {
     for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");
     this.looking?.cancel();
   }
-}
-
-function refuse(socket: Duplex, error: unknown): void {
-  const { problem, headers } = problemOf(error, false);
-  const body = JSON.stringify(problem);
-  const rest = { ...headers, "content-type": "application/problem+json", "content-length": Buffer.byteLength(body), connection: "close" };
-  const lines = Object.entries(rest).map(([name, value]) => `${name}: ${value}\r\n`);
-  socket.end(`HTTP/1.1 ${problem.status} ${problem.title}\r\n${lines.join("")}\r\n${body}`);
 }

@@ -8,10 +8,12 @@ import { renewable } from "../../client/renewable.ts";
 import { TransportError, type Transport } from "../../client/transport.ts";
 import { readDevNotes, type Env } from "../../config/notes.ts";
 import { pathFrom } from "../../config/paths.ts";
+import { realSystem } from "../../system.ts";
 import { invalid } from "../errors.ts";
 import { checkedToken, serverUrls } from "../settings.ts";
 import type { ConnectOptions } from "../types.ts";
 import { httpTransport } from "./http.ts";
+import { withStreams } from "./streaming.ts";
 
 export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptions, "servers" | "token" | "transport"> {
   if (options.node !== undefined) {
@@ -22,7 +24,7 @@ export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptio
   }
   const servers = serverUrls(options.servers ?? (env["PAWL_SERVER"] || readDevNotes(env)[0]?.servers));
   const ca = options.ca ?? (env["PAWL_CA_FILE"] ? readText(env["PAWL_CA_FILE"]) : undefined);
-  const transport = renewable(() => httpTransport(ca));
+  const transport = renewable(() => withStreams(httpTransport(ca), ca, realSystem));
   const given = options.token ?? (options.tokenFile === undefined ? env["PAWL_TOKEN"] || undefined : undefined);
   const file = given === undefined ? (options.tokenFile ?? (env["PAWL_TOKEN_FILE"] || devTokenFile(servers, env))) : undefined;
   if (file === undefined) return { servers, token: checkedToken(given), transport };

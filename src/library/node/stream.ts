@@ -1,0 +1,147 @@
+// One stream to a member (protocol/stream.ts). It keeps the process alive only while a request is open.
+
+import type { Socket } from "node:net";
+import WebSocket from "ws";
+import { USER_AGENT } from "../../base/user-agent.ts";
+import { TransportError, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
+import { limits } from "../../limits.ts";
+import { silenceLimits } from "../../limits/silence.ts";
+import { streamLimits } from "../../limits/stream.ts";
+import { areStreamHeaders, readStreamMessage, STREAM_PATH, streamMessage } from "../../protocol/stream.ts";
+import type { System, Timer } from "../../system.ts";
+import { abortsOf, bufferedResponse } from "./requests.ts";
+
+export type StreamOptions = { readonly server: string; readonly authorization: string; readonly ca: string | undefined };
+
+type OpenRequest = {
+  /** When it will be overdue, on the stream's clock. */
+  readonly dueAtMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly giveUp: () => void;
+  resolve(response: TransportResponse): void;
+  reject(error: TransportError): void;
+};
+
+export class MemberStream {
+  readonly options: StreamOptions;
+  /** A retired stream takes no more requests, and closes after the last response. */
+  state: "opening" | "open" | "retired" | "refused" = "opening";
+  private readonly system: System;
+  private readonly webSocket: WebSocket;
+  private readonly open = new Map<number, OpenRequest>();
+  private socket: Socket | undefined;
+  private timer: Timer | undefined;
+  private lastId = 0;
+  /** Time is counted in ticks, so that a blocked event loop can't make the member look silent. */
+  private clockMs = 0;
+  private heard = { bytes: 0, atMs: 0 };
+  private usedAtMs = 0;
+  private pingedAtMs: number | undefined;
+
+  constructor(options: StreamOptions, system: System) {
+    const { server, authorization, ca } = options;
+    this.options = options;
+    this.system = system;
+    this.webSocket = new WebSocket(server + STREAM_PATH, {
+      ca,
+      headers: { authorization, "user-agent": USER_AGENT },
+      handshakeTimeout: limits.clientConnectMs,
+      maxPayload: limits.clientAnswerMaxBytes,
+      perMessageDeflate: false,
+      finishRequest: (request) => void request.on("socket", (socket) => (this.socket = socket.unref())).end(),
+    });
+    this.webSocket.on("open", () => (this.state = "open"));
+    this.webSocket.on("message", (message: Buffer) => this.receive(message));
+    this.webSocket.on("error", (error) => this.close(error));
+    this.webSocket.on("close", () => this.close());
+    this.tick();
+  }
+
+  get hasRoom(): boolean {
+    return this.state === "open" && this.webSocket.readyState === WebSocket.OPEN && this.open.size < streamLimits.requestsMax;
+  }
+
+  get isClosed(): boolean {
+    return this.timer === undefined;
+  }
+
+  /** Call this only if the stream `hasRoom`. */
+  send({ path, headers, body, signal, waitMs = 0 }: TransportRequest): Promise<TransportResponse> {
+    return new Promise((resolve, reject) => {
+      const id = ++this.lastId;
+      const giveUp = (): void => {
+        this.webSocket.send(streamMessage([id]));
+        this.fail(id, new Error("no response in time"));
+      };
+      if (this.open.size === 0) this.socket?.ref();
+      this.open.set(id, { dueAtMs: this.clockMs + waitMs, signal, giveUp, resolve, reject });
+      abortsOf(signal)?.add(giveUp);
+      const { authorization: _, ...own } = headers;
+      this.webSocket.send(streamMessage([id, path, own], body));
+    });
+  }
+
+  private receive(message: Buffer): void {
+    const { head: [id, status, headers] = [0], body } = readStreamMessage(message) ?? {};
+    if (body === undefined || typeof status !== "number" || !areStreamHeaders(headers)) {
+      return this.close(new Error("can't read a message of the stream; is this a Pawl server?"));
+    }
+    // Behind a load balancer, only a new connection reaches another member.
+    if (status === 503 || headers["connection"] === "close") this.state = "retired";
+    this.end(id)?.resolve(bufferedResponse(status, headers, body));
+  }
+
+  private end(id: number): OpenRequest | undefined {
+    const request = this.open.get(id);
+    if (request === undefined) return undefined;
+    this.open.delete(id);
+    abortsOf(request.signal)?.delete(request.giveUp);
+    this.usedAtMs = this.clockMs;
+    if (this.open.size === 0) this.socket?.unref();
+    if (this.state === "retired") this.retire();
+    return request;
+  }
+
+  private fail(id: number, error: Error): void {
+    this.end(id)?.reject(new TransportError(`${this.options.server}: ${error.message}`, true, error));
+  }
+
+  private tick(): void {
+    this.timer = this.system.after(silenceLimits.tickMs, () => {
+      this.clockMs += silenceLimits.tickMs;
+      this.tick();
+      this.watch();
+    });
+    this.timer.unref?.();
+  }
+
+  /** A check over HTTP can't tell that this one connection is dead, so the member is also pinged here. */
+  private watch(): void {
+    const { clockMs, open } = this;
+    const bytes = this.socket?.bytesRead ?? 0;
+    if (bytes !== this.heard.bytes) [this.heard, this.pingedAtMs] = [{ bytes, atMs: clockMs }, undefined];
+    if (open.size === 0 && clockMs - this.usedAtMs >= streamLimits.idleMs) return this.close();
+    if (clockMs - (this.pingedAtMs ?? clockMs) >= streamLimits.pingMs) return this.close(new Error("no response in time"));
+    for (const { dueAtMs, giveUp } of open.values()) {
+      if (clockMs - dueAtMs >= limits.clientTimeoutMs) giveUp();
+      else if (this.pingedAtMs === undefined && clockMs - Math.max(dueAtMs, this.heard.atMs) >= silenceLimits.overdueMs) {
+        this.pingedAtMs = clockMs;
+        this.webSocket.ping();
+      }
+    }
+  }
+
+  retire(): void {
+    if (this.open.size === 0) this.close();
+    else this.state = "retired";
+  }
+
+  close(error = new Error("the connection closed before the response was complete")): void {
+    if (this.timer === undefined) return;
+    this.timer.cancel();
+    this.timer = undefined;
+    this.state = this.state === "opening" ? "refused" : "retired";
+    for (const id of this.open.keys()) this.fail(id, error);
+    this.webSocket.terminate();
+  }
+}

@@ -1,0 +1,38 @@
+// The stream: a WebSocket that carries requests of the HTTP API and their responses, for less than HTTP costs. Each message is a line of
+// JSON, and then the body. A response is the one that the HTTP route would give.
+
+export const STREAM_PATH = "/api/v1/stream";
+
+export type StreamHeaders = Readonly<Record<string, string>>;
+/** Every request is a POST. Its id alone says that the caller has stopped waiting. */
+export type StreamRequestHead = readonly [id: number, url: string, headers: StreamHeaders] | readonly [id: number];
+export type StreamResponseHead = readonly [id: number, status: number, headers: StreamHeaders];
+
+/** The routes that a job passes through: enqueues, a worker's calls, waits for results, and signals. */
+const ROUTES = /^\/api\/v1\/(?:jobs|jobs\/batch|results|workers\/[^/?]+\/take|(?:jobs|executions)\/[^/?]+\/signal)(?:\?|$)/;
+const NEWLINE = 0x0a;
+
+export function mayUseStream(url: string): boolean {
+  return ROUTES.test(url);
+}
+
+export function streamMessage(head: StreamRequestHead | StreamResponseHead, body: string | Uint8Array = ""): Buffer {
+  const line = `${JSON.stringify(head)}\n`;
+  return typeof body === "string" ? Buffer.from(line + body) : Buffer.concat([Buffer.from(line), body]);
+}
+
+/** Undefined unless the message starts with a list that starts with an id. */
+export function readStreamMessage(message: Buffer): { readonly head: readonly [number, ...unknown[]]; readonly body: Buffer } | undefined {
+  const end = message.indexOf(NEWLINE);
+  try {
+    const head: unknown = JSON.parse(message.toString("utf8", 0, end));
+    if (!Array.isArray(head) || !Number.isSafeInteger(head[0])) return undefined;
+    return { head: head as [number, ...unknown[]], body: message.subarray(end + 1) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function areStreamHeaders(value: unknown): value is StreamHeaders {
+  return typeof value === "object" && value !== null && Object.values(value).every((text) => typeof text === "string");
+}
