@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
 import { serveRequest } from "../../src/api/workers/socket-requests.ts";
 import type { StepWrite } from "../../src/definition/steps.ts";
+import { serveUpgrades } from "../../src/api/http/upgrades.ts";
 import { WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
 import { realSystem } from "../../src/system.ts";
 import type { WorkerDoor } from "../../src/worker/remote/backend.ts";
@@ -33,7 +34,7 @@ function responseTo(headers: IncomingMessage["headers"]): string {
   const backend = { query: () => Promise.reject(new Error("nothing is asked")) };
   const sockets = new WorkerSockets(backend, workerBackend, realSystem, access, { attached: () => true });
   let upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void = () => undefined;
-  sockets.serve({ on: (_, listener) => void (upgrade = listener) });
+  serveUpgrades({ on: (_, listener) => void (upgrade = listener) }, new Map([[WORKERS_PATH, sockets.admit.bind(sockets)]]));
   const socket = new PassThrough();
   upgrade({ url: WORKERS_PATH, headers, socket: {} } as IncomingMessage, socket, Buffer.alloc(0));
   return String(socket.read());

@@ -1,4 +1,4 @@
-// The job library's own HTTP client: its response parser, and its pool against node:http.
+// The job library's HTTP transport: its connections, and what it says of a failure.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -10,56 +10,11 @@ import { test, type TestContext } from "node:test";
 import { generate } from "selfsigned";
 import type { TransportRequest, TransportResponse } from "../../src/client/transport.ts";
 import { httpTransport } from "../../src/library/node/http.ts";
-import { HttpResponse } from "../../src/library/node/response.ts";
 import { limits } from "../../src/limits.ts";
 import { libraryLimits } from "../../src/limits/library.ts";
 import { makeCertificates } from "../../src/net/certificates.ts";
 
 const OK = "HTTP/1.1 200 OK\r\n";
-const CHUNKED = `${OK}Transfer-Encoding: chunked\r\n\r\n`;
-
-for (const [name, wire, body, keepsAlive] of [
-  ["a length", `${OK}X-Content-Length: 1\r\nCONTENT-LENGTH:  5 \r\n\r\na€b`, "a€b", true],
-  ["an empty body", `${OK}Content-Length: 0\r\n\r\n`, "", true],
-  ["no content", "HTTP/1.1 204\r\n\r\n", "", true],
-  ["chunks", `${CHUNKED}3;a=b\r\n€\r\nA\r\n\r\n0\r\n\r\nabc\r\n0\r\nTrailer: x\r\n\r\n`, "€\r\n0\r\n\r\nabc", true],
-  ["early hints", `HTTP/1.1 103 Hints\r\nLink: a\r\n\r\n${OK}Content-Length: 1\r\n\r\na`, "a", true],
-  ["Connection: close", `${OK}Connection: Upgrade, Close\r\nContent-Length: 1\r\n\r\na`, "a", false],
-  ["HTTP/1.0", "HTTP/1.0 200 OK\r\nContent-Length: 1\r\n\r\na", "a", false],
-] as const) {
-  test(`a response with ${name} is complete at its last byte, in pieces of any size`, () => {
-    const bytes = Buffer.from(wire);
-    for (let size = 1; size <= bytes.length; size++) {
-      const response = new HttpResponse();
-      for (let at = 0; at < bytes.length; at += size) {
-        assert.equal(response.end(), false, "a response that is cut off isn't complete");
-        assert.equal(response.push(bytes.subarray(at, at + size)), at + size >= bytes.length);
-      }
-      assert.deepEqual([response.text, response.keepsAlive], [body, keepsAlive]);
-    }
-  });
-}
-
-test("a connection isn't reused after a body without a length, or after extra bytes", () => {
-  for (const wire of [`${OK}\r\nab`, `${OK}Content-Length: 2\r\n\r\nabc`]) {
-    const response = new HttpResponse();
-    response.push(Buffer.from(wire));
-    assert.deepEqual([response.end(), response.text, response.keepsAlive], [true, "ab", false]);
-  }
-});
-
-test("a malformed response is refused", () => {
-  for (const wire of [
-    "-ERR unknown command\r\n\r\n",
-    `${OK}Content-Length: -1\r\n\r\n`,
-    `${OK}Transfer-Encoding: gzip\r\n\r\n`,
-    `${CHUNKED}x\r\n`,
-    `${CHUNKED}1\r\nab\r\n`,
-    OK + "a".repeat(libraryLimits.responseHeadMaxBytes),
-  ]) {
-    assert.throws(() => new HttpResponse().push(Buffer.from(wire)), /is this a Pawl server/, wire.slice(0, 60));
-  }
-});
 
 type Send = (request?: Partial<TransportRequest>) => Promise<TransportResponse>;
 

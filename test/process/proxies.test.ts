@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { createClient, type Client } from "../../src/client/index.ts";
 import { connect, defineJob } from "../../src/library/index.ts";
+import { httpTransport } from "../../src/library/node/http.ts";
 import { makeCertificates } from "../../src/net/certificates.ts";
 import { saveBackup } from "../../src/offline.ts";
 import { createWorker, tryWorker } from "../../src/workernode.ts";
@@ -125,6 +126,22 @@ async function firstEvent(client: Client, signal: AbortSignal): Promise<Iterator
   return until("an event arrives", 5_000, async () => first ?? void (await client.jobs.submit(LATER)), underLoad(500));
 }
 
+async function checkBusyLibrary({ url, ca }: RealProxy, cluster: SecureCluster, hasStream: boolean): Promise<void> {
+  await using pawl = connect({ servers: url, token: TOKEN, ca });
+  const echo = defineJob("echo", { run: (value: number) => value });
+  void pawl.work([echo]);
+  const countStreams = async (address: string): Promise<number> => {
+    const transport = httpTransport(cluster.ca);
+    const { text = "" } = await transport.send({ server: `https://${address}`, method: "GET", path: "/metrics", headers: { authorization } });
+    await transport.close();
+    return Number(/^pawl_api_streams (\d+)$/m.exec(text)?.[1]);
+  };
+  await until(`it has ${hasStream ? "a" : "no"} stream`, 20_000, async () => {
+    for (let value = 0; value < 20; value++) assert.equal(await (await pawl.enqueue(echo, value)).result(), value);
+    return (await Promise.all(cluster.addresses.map(countStreams))).some((count) => count > 0) === hasStream;
+  });
+}
+
 /** Kills every member in turn, so that both workers lose theirs in the middle of a run. */
 async function checkFailover(t: TestContext, proxy: RealProxy, cluster: SecureCluster): Promise<void> {
   const gate = Promise.withResolvers<string>();
@@ -184,11 +201,13 @@ for (const name of PROXIES) {
     await t.test("a dashboard login, and a change with the caller's address", () => checkDashboard(proxy, client));
     await t.test("events and output aren't buffered", (sub) => checkStreams(sub, proxy, client));
     await t.test("a large upload and a backup", () => checkLargeBodies(proxy, client, cluster.folder));
-    await t.test("a dropped upgrade is named", async (sub) => {
+    await t.test("a busy library uses a stream", () => checkBusyLibrary(proxy, cluster, true));
+    await t.test("a dropped upgrade is named, and the library does without", async (sub) => {
       const broken = await startProxy(sub, name, cluster, (block) =>
         block.replace(/proxy_set_header Upgrade.*/, "").replace("header_up", "header_up -Upgrade\nheader_up"),
       );
       await reaches(broken, 3);
+      await checkBusyLibrary(broken, cluster, false);
       const dropped = /a proxy dropped the WebSocket upgrade.*docs\/proxies\.md\)$/;
       await assert.rejects(tryWorker({ servers: [broken.url], ca: broken.ca, token: TOKEN, name: "w" }), dropped);
       const { text } = await broken.send("/api/v1/workers/connect", { headers: { authorization, "sec-websocket-key": "x" } });

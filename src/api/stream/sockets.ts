@@ -69,6 +69,7 @@ export class Streams {
     this.streams.set(socket, stream);
     this.sweeping ??= this.parts.system.after(limits.keepAliveMs, () => this.sweep());
     socket.on("message", (message: Buffer) => this.receive(socket, stream, message));
+    socket.on("ping", () => isReading(socket) || socket.terminate());
     socket.on("error", () => socket.terminate());
     socket.on("close", () => {
       this.streams.delete(socket);
@@ -79,18 +80,18 @@ export class Streams {
   private receive(socket: WebSocket, stream: Stream, message: Buffer): void {
     if (socket.readyState !== socket.OPEN) return;
     const { head: [id, url, headers] = [0], body } = readStreamMessage(message) ?? {};
-    stream.isUsed = true;
     if (body !== undefined && url === undefined) return forget(stream, id);
     const hasRoom = stream.open.size < streamLimits.requestsMax && !stream.open.has(id);
     if (body === undefined || typeof url !== "string" || !areStreamHeaders(headers) || !hasRoom) return socket.terminate();
     const response = new StreamResponse();
     stream.open.set(id, response);
+    stream.isUsed = true;
     void this.requests.serve(stream.upgrade, url, headers, body, response).then(() => this.respond(socket, stream, id, response));
   }
 
   private respond(socket: WebSocket, stream: Stream, id: number, response: StreamResponse): void {
     if (response.isClosed) return;
-    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate();
+    if (!isReading(socket)) return socket.terminate();
     socket.send(streamMessage([id, response.status, response.headers], response.body));
     response.writableEnded = true;
     forget(stream, id);
@@ -112,6 +113,10 @@ export class Streams {
     this.sweeping?.cancel();
     for (const socket of this.streams.keys()) socket.terminate();
   }
+}
+
+function isReading({ bufferedAmount }: WebSocket): boolean {
+  return bufferedAmount <= limits.memberWaitingMaxBytes;
 }
 
 function forget({ open }: Stream, id: number): void {
