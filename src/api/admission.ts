@@ -2,6 +2,7 @@
 // and the permission (A16).
 
 import { CLOCK_HEADER } from "../base/clock-header.ts";
+import { LEADER_HEADER, mayUseStream } from "../protocol/stream.ts";
 import type { System } from "../system.ts";
 import type { Access } from "./access/access.ts";
 import type { Backend } from "./backend.ts";
@@ -16,12 +17,13 @@ export function admission(access: Access, backend: Backend, system: System): Adm
   const { selfId } = backend.memberApi();
   return (request, route, isChange, response) => {
     if (route?.permission === "public" && !route.change) return;
-    const { isUnavailable, isStarting } = backend.health();
+    const { isUnavailable, isStarting, leader = selfId } = backend.health();
     if (isUnavailable === true) response.closeAfter();
     if (isStarting === true) throw starting(selfId);
     if (route?.permission === "public") return;
     const caller = access.identify(request);
     response.header("pawl-node", selfId);
+    if (leader !== selfId && route?.method === "POST" && mayUseStream(route.path)) response.header(LEADER_HEADER, leader);
     // A caller that counts from its own clock learns the node's, so that it can say when the job runs.
     const ownMs = backend.time?.ownMs() ?? (request.headers[CLOCK_HEADER] === undefined ? undefined : Math.floor(system.wallMs()));
     if (ownMs !== undefined) response.header(CLOCK_HEADER, String(ownMs));

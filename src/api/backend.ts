@@ -41,6 +41,7 @@ export type Health = {
   readonly wasReady?: boolean | undefined;
   /** Clients are better off elsewhere: it knows no leader, or is stopping. A busy member is often briefly not ready, and keeps them. */
   readonly isUnavailable?: boolean | undefined;
+  readonly leader?: string | undefined;
 };
 
 export type Member = { readonly selfId: string; readonly clusterName: string; readonly version: string };

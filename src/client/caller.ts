@@ -91,6 +91,7 @@ export class Caller {
   private readonly options: CallerOptions;
   private readonly abandoned = new AbandonedCalls();
   private turn = 0;
+  private leader: object | undefined;
   private hasFailed = false;
   private isNewEnough = false;
   private idStart: string | undefined;
@@ -122,7 +123,7 @@ export class Caller {
 
   /** One try, for a loop that builds each request anew. Returns a failure instead of throwing it, and then moves to the next server. */
   async once<T>(call: ClientCall, read: Read<T>): Promise<T | PawlError> {
-    if (!this.hasFailed) this.avoidSilent();
+    if (!this.hasFailed) this.chooseServer();
     const { turn } = this;
     const result = await this.tryOnce(call, { read, hedging: "switch", copy: 0, maybeDone: false });
     this.hasFailed = result instanceof PawlError;
@@ -145,7 +146,7 @@ export class Caller {
     const isImport = call.lines !== undefined && isAllDone === undefined;
     const hedging = isImport ? undefined : hedgingOf(call.method, call.path, call.change === true);
     const sending: Sending<T> = { read, hedging, key, id, retryAfter, copy: 0, maybeDone: false };
-    this.avoidSilent();
+    this.chooseServer();
     let best: { readonly failure: PawlError; readonly turn: number } | undefined;
     for (let tried = 1; ; tried++) {
       const { turn } = this;
@@ -202,8 +203,17 @@ export class Caller {
     });
   }
 
-  private avoidSilent(): void {
-    this.turn = watchOf(this.options)?.firstHeard(this.turn) ?? this.turn;
+  private chooseServer(): void {
+    const watch = watchOf(this.options);
+    const found = watch?.leader.found;
+    if (found !== undefined && found !== this.leader) this.turn = this.turnOf((this.leader = found).server);
+    this.turn = watch?.firstHeard(this.turn) ?? this.turn;
+  }
+
+  /** A whole round later for the present address, so that `once` sees that the turn has moved. */
+  private turnOf(server: string): number {
+    const { turn, options: { servers } } = this;
+    return turn + ((servers.indexOf(server) - (turn % servers.length) + servers.length) % servers.length || servers.length);
   }
 
   private tryOnce<T>(call: ClientCall, sending: Sending<T>): Promise<T | PawlError> {
@@ -220,9 +230,7 @@ export class Caller {
         return this.send(call, sending, to, signal);
       },
       moveTo: (next) => {
-        // A whole round for the same address, so that `once` sees that the turn has moved.
-        if (servers[this.turn % servers.length] !== server) return;
-        this.turn += (servers.indexOf(next) - servers.indexOf(server) + servers.length) % servers.length || servers.length;
+        if (servers[this.turn % servers.length] === server) this.turn = this.turnOf(next);
       },
       succeeded: (value) => void (sending.earlier ??= { value }),
       refused: () => void (sending.maybeDone = maybeDone),

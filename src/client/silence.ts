@@ -5,6 +5,7 @@
 import { CALL_HEADER, COPIES_HEADER } from "../base/call-copies.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System, Timer } from "../system.ts";
+import { LeaderSearch } from "./leader-search.ts";
 import type { Renewal } from "./renewable.ts";
 import type { Transport, TransportResponse } from "./transport.ts";
 
@@ -51,6 +52,7 @@ export function watchOf(options: WatchOptions): SilenceWatch | undefined {
 }
 
 export class SilenceWatch {
+  readonly leader: LeaderSearch;
   private readonly options: WatchOptions;
   private readonly renewal: Renewal;
   private readonly watched = new Set<Watched>();
@@ -65,6 +67,7 @@ export class SilenceWatch {
   constructor(options: WatchOptions, renewal: Renewal) {
     this.options = options;
     this.renewal = renewal;
+    this.leader = new LeaderSearch(options, CHECK_PATH);
   }
 
   add(server: string, waitMs: number, leave: Watched["leave"]): Watched {
@@ -86,6 +89,7 @@ export class SilenceWatch {
 
   heard(server: string, response: TransportResponse): void {
     this.renewal.silences.delete(server);
+    this.leader.heard(server, response);
     const member = response.header("pawl-node");
     if (member === undefined) return;
     const members = this.membersAt(server);

@@ -257,6 +257,7 @@ export class Host {
     this.noteState();
     if (this.eventsWanted) this.parts.post({ kind: "events" });
     this.noteStanding();
+    this.sendOutbox();
   }
 
   /** Until all that was committed at the opening is applied, a state may have revoked credentials, or an earlier cluster's id. */
@@ -405,15 +406,18 @@ export class Host {
     };
   }
 
-  /** The outcomes and the replies to workers of one turn leave as one message. */
+  /** The outcomes and the replies to workers leave as one message, at the end of the turn or of its applying. */
   private outbox(): Host["outgoing"] {
     const { outgoing } = this;
-    if (outgoing.outcomes.length + outgoing.replies.length > 0) return outgoing;
-    queueMicrotask(() => {
-      this.outgoing = { outcomes: [], replies: [] };
-      this.parts.post({ kind: "changed", outcomes: outgoing.outcomes, replies: packReplies(outgoing.replies) });
-    });
+    if (outgoing.outcomes.length + outgoing.replies.length === 0) queueMicrotask(() => this.sendOutbox());
     return outgoing;
+  }
+
+  private sendOutbox(): void {
+    const { outcomes, replies } = this.outgoing;
+    if (outcomes.length + replies.length === 0) return;
+    this.outgoing = { outcomes: [], replies: [] };
+    this.parts.post({ kind: "changed", outcomes, replies: packReplies(replies) });
   }
 
   private async answer({ id, query, consistency }: Extract<FaceToCore, { kind: "query" }>, caller: Caller): Promise<void> {
@@ -421,6 +425,7 @@ export class Host {
     try {
       if (assembled === undefined) throw replaced();
       const { replica, replica: { state } } = assembled;
+      if (query.kind === "results") replica.leadership?.pace.resultAwaited(this.system.monotonicMs());
       if (consistency === "linearizable" && query.kind !== "events") await this.readPoint();
       if (isOutdated(state) && query.kind !== "cluster") throw new PawlError("unavailable", outdatedText(state));
       const ageMs = replica.ageMs();

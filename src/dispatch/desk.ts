@@ -87,6 +87,8 @@ function usableUntilMs({ beatAtMs, gate }: Lease): number {
 export class LeaderDesk {
   /** Whether a worker that is no member has sent results since the last ones were taken. */
   hasWorkerResults = false;
+  /** Whether a parent waits for one of them. */
+  hasChildResults = false;
   /** How long the shortest of the attempts ran whose results have come since then. */
   shortestRunMs = Number.POSITIVE_INFINITY;
   /** False on a stopping leader, which load balancers no longer let workers reach (H7). */
@@ -339,6 +341,7 @@ export class LeaderDesk {
       // The attempt may outlive this result, and then has another.
       if (isPod && item.outcome === resultOutcome.notStarted && item.retryAtMs <= item.endAtMs) this.taken[slot] = 0;
       if (runs) this.fitness.ended(slot, item.outcome, nowMs);
+      this.hasChildResults ||= runs && this.state.ties.has(live.job[slot] as number, "parent");
       if (runs && isUnreadable(item)) {
         const pauseMs = unreadablePauseMs(this.state, slot);
         if (pauseMs === undefined) item.outcome = resultOutcome.gaveUp;
@@ -468,7 +471,7 @@ export class LeaderDesk {
 
   /** The oldest results: about `most` of them, in whole lots, and no more than fit into an entry. */
   takeResultItems(most: number): Uint8Array | undefined {
-    this.hasWorkerResults = false;
+    this.hasWorkerResults = this.hasChildResults = false;
     this.shortestRunMs = Number.POSITIVE_INFINITY;
     this.pack();
     let [lots, count, bytes] = [0, 0, 0];

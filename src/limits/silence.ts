@@ -16,6 +16,9 @@ export const silenceLimits = {
   stopsAtOnceMax: 16,
   /** How long new calls avoid a silent address. */
   avoidMs: 30_000,
+  /** A client looks for the leader among its addresses after this many responses of a follower, and at most this often. */
+  followerResponsesMax: 32,
+  leaderSearchEveryMs: 10_000,
   addressesMax: 256,
   membersPerAddressMax: 16,
   /** A client's budget of copies, and how long it takes to earn one more. */

@@ -31,6 +31,8 @@ export const workerLimits = {
    * `callerReturnMs` is doubled after a log entry with at least this many bytes of changes, because clients take longer to prepare a batch.
    */
   callerBatchBytes: 8_192,
+  /** For this long after a caller begins to wait for a result, the leader holds none back. */
+  resultAwaitedMs: 50,
   /**
    * A job can start in the same log entry that creates it. The entry lists at most this many node sessions as candidates to run such jobs.
    */

@@ -8,6 +8,7 @@ export interface DueLists {
   /** Whether some items that are due haven't reached the lists yet. */
   readonly isBehind: boolean;
   readonly hasDue: boolean;
+  dueCount(lane: number): number;
   readDue(lane: number): number;
   rewind(lane: number): void;
   isArmed(item: number): boolean;
@@ -38,6 +39,13 @@ export class Intake {
     this.isFlooded = max - left >= planLimits.reads;
     this.isComplete = left > 0 && !this.due.isBehind;
     return max - left;
+  }
+
+  /** Whether these items are all that is due. */
+  isAll(items: Uint32Array): boolean {
+    let count = 0;
+    for (let at = 0; at < lane.count; at++) count += this.due.dueCount(at);
+    return count === items.length && !this.due.isBehind && items.every((item) => this.due.isDue(item));
   }
 
   private readLane(at: number, max: number): number {

@@ -192,6 +192,11 @@ export class Planner {
     return this.isReading || this.isCutShort || this.gates.isBehind || this.withheld.isBehind;
   }
 
+  /** Whether the plan starts every run that is due. With a key, a start that apply refuses must still keep its place (H29). */
+  startsAllDue({ count, items, lines }: Planned): boolean {
+    return lines.length === count && this.intake.isAll(items) && lines.every(({ key }) => key === undefined);
+  }
+
   get queueOpensAtMs(): number {
     return this.gates.opensAtMs;
   }

@@ -2,6 +2,8 @@
 // JSON, and then the body. A response is the one that the HTTP route would give.
 
 export const STREAM_PATH = "/api/v1/stream";
+/** Of a follower's response to a request that may use the stream: the leader's id. */
+export const LEADER_HEADER = "pawl-leader";
 
 export type StreamHeaders = Readonly<Record<string, string>>;
 /** Every request is a POST. Its id alone says that the caller has stopped waiting. */

@@ -294,6 +294,7 @@ export class CoreLink {
         reason: this.draining ? "stopping" : this.standing.reason,
         isStarting: !this.isOpen && !this.ended,
         wasReady: this.wasReady,
+        leader: this.standing.leader,
         isUnavailable: this.standing.leader === undefined || this.stopping,
       }),
       metrics: async () => (await this.coreMetrics()) + (await faceMetrics()),

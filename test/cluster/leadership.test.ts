@@ -395,6 +395,38 @@ test("H29: no new job starts in its own entry while another is due", () => {
   assert.ok(!leading.kinds(0).has(commandKind.startNew));
 });
 
+for (const [what, policy, others, mayStart] of [
+  ["starts all that is due", {}, 0, true],
+  ["leaves a run waiting", {}, 1, false],
+  ["starts a run with a key", { concurrencyKey: "default/k" }, 0, false],
+] as const) {
+  test(`H29: an entry that ${what} ${mayStart ? "may" : "can't"} start new jobs`, () => {
+    const leading = new Leading();
+    const { machine, leadership } = leading;
+    leadership.desk.receive("n", { kind: "beat", node: "n", session: 1, sentAtMs: 0, wallMs: NOON, leaving: false }, leading.nowMs);
+    machine.create("older", spec(at(NOON), policy), NOON);
+    if (others > 0) machine.create("homeless", spec(at(NOON), { placement: { tags: ["gpu"], mode: "any" } }), NOON);
+    leading.submit("new");
+    assert.ok(leading.propose());
+    assert.deepEqual([leading.kinds(0).has(commandKind.plan), leading.kinds(0).has(commandKind.startNew)], [true, mayStart]);
+  });
+}
+
+test("a result ignores the pace while a caller waits for one", () => {
+  const leading = new Leading();
+  const { proposals, entries, leadership } = leading;
+  const propose = (): boolean => leadership.propose((data) => ({ index: entries.push(data), term: 1 }), false);
+  leading.submit("first");
+  assert.ok(propose());
+  proposals.applied(1, 1, [], "s", 0);
+  const results = new ResultWriter();
+  results.add(1, 0, resultOutcome.completed, NOON, NOON, 0, "");
+  leadership.desk.receive("n", { kind: "results", session: 1, items: results.take() }, leading.nowMs);
+  assert.ok(!propose());
+  leadership.pace.resultAwaited(leading.nowMs);
+  assert.ok(propose());
+});
+
 test("H29: no new job starts in an entry whose clock is ahead of the wheel", () => {
   const leading = new Leading();
   leading.machine.entry([{ kind: "raiseVersion", to: 4 }]);

@@ -9,17 +9,22 @@ const leading = "src/cluster/leading/leadership.ts";
 export const newStarts: readonly Mutant[] = [
   mutant("H29a", "a new job overtakes runs that are waiting", "test/cluster/leadership.test.ts", {
     file: leading,
-    find: "isClear = !hasDue && ",
-    put: "isClear = ",
+    find: " && this.planner.startsAllDue(planned)",
+    put: "",
+  }),
+  mutant("H29a", "a new job may overtake a run with its key", "test/cluster/leadership.test.ts", {
+    file: "src/planner/planner.ts",
+    find: " && lines.every(({ key }) => key === undefined)",
+    put: "",
   }),
   mutant("H29a", "a new job overtakes jobs in an earlier entry", "test/cluster/leadership.test.ts", {
     file: "src/cluster/leading/leadership.ts",
-    find: "const isClear = !hasDue && this.proposals.entriesInFlight === 0;",
-    put: "const isClear = !hasDue;",
+    find: "this.proposals.entriesInFlight > 0 || !this.operations",
+    put: "!this.operations",
   }),
   mutant("H29a", "a new job overtakes a job that the wheel hasn't reached", "test/cluster/leadership.test.ts", {
     file: leading,
-    find: " && this.wheel.nextWakeMs() > reading.nowMs",
+    find: " || this.wheel.nextWakeMs() <= clockMs",
     put: "",
   }),
   mutant("H29a", "a new job overtakes a run that its own entry made due", state, {

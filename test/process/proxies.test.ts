@@ -132,7 +132,12 @@ async function checkBusyLibrary({ url, ca }: RealProxy, cluster: SecureCluster, 
   void pawl.work([echo]);
   const countStreams = async (address: string): Promise<number> => {
     const transport = httpTransport(cluster.ca);
-    const { text = "" } = await transport.send({ server: `https://${address}`, method: "GET", path: "/metrics", headers: { authorization } });
+    const { text = "" } = await transport.send({
+      server: `https://${address}`,
+      method: "GET",
+      path: "/metrics",
+      headers: { authorization },
+    });
     await transport.close();
     return Number(/^pawl_api_streams (\d+)$/m.exec(text)?.[1]);
   };

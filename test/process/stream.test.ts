@@ -56,14 +56,17 @@ async function checkLoneCaller(t: TestContext, node: RealNode): Promise<void> {
   for (let left = requestsBeforeUpgrade - 1; left > 0; left--) await pawl.enqueue(double, 0, { in: "1h" });
   assert.equal(tap.upgrades, 0, "a few calls pay for no upgrade");
   const flow = defineWorkflow("flow", {
-    run: async (_: void, { step, waitFor }) => (await step("one", () => 1)) + Number((await waitFor("wait", { on: "go", timeout: "1h" }))?.value),
+    run: async (_: void, { step, waitFor }) =>
+      (await step("one", () => 1)) + Number((await waitFor("wait", { on: "go", timeout: "1h" }))?.value),
   });
   void pawl.work([double, flow]);
   await warmUp(pawl, tap);
   const { posts } = tap;
   const run = await pawl.enqueue(flow);
   await pawl.signal(run, "go", 2);
-  const results = await Promise.all([run, ...(await Promise.all([1, 2, 3].map((n) => pawl.enqueue(double, n))))].map((job) => job.result()));
+  const results = await Promise.all(
+    [run, ...(await Promise.all([1, 2, 3].map((n) => pawl.enqueue(double, n))))].map((job) => job.result()),
+  );
   assert.deepEqual([results, tap.posts - posts, tap.upgrades], [[3, 2, 4, 6], 0, 1]);
   await pawl.enqueue(defineJob<string>("large"), "x".repeat(bodyMaxBytes), { in: "1h" });
   assert.equal(tap.posts - posts, 1);
@@ -128,7 +131,10 @@ async function checkStalledReader(t: TestContext, node: RealNode): Promise<void>
   const job = await pawl.enqueue(wordy);
   await job.result();
   const stream = new RawStream(t, node);
-  await once(stream.socket.on("error", () => undefined), "open");
+  await once(
+    stream.socket.on("error", () => undefined),
+    "open",
+  );
   stream.socket.pause();
   const ask = JSON.stringify({ jobs: Array.from({ length: 500 }, () => ({ job_id: job.id })) });
   await until("the member cuts the stream", 60_000, async () => {

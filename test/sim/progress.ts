@@ -36,7 +36,7 @@ export class SickCluster {
     this.oracle = new ProgressOracle(this.rules);
   }
 
-  async begin(): Promise<void> {
+  async begin(workerCount = 4): Promise<void> {
     const { simulation, oracle } = this;
     const { world, nodes } = simulation;
     const events = {
@@ -56,7 +56,7 @@ export class SickCluster {
     world.at(0, () => undefined);
     await simulation.until(READY_MS);
     const parts = { world, nodes, router: new CallRouter(world, nodes), events, started: simulation.started.bind(simulation) };
-    for (const number of [0, 1, 2, 3]) this.workers.push(new SteadyWorker(`w${number + 1}`, number, parts));
+    for (let number = 0; number < workerCount; number++) this.workers.push(new SteadyWorker(`w${number + 1}`, number, parts));
     for (const { id } of nodes) oracle.healthy.members.add(id);
     for (const { id } of this.workers) oracle.healthy.workers.add(id);
     for (const [name, { max, rate }] of Object.entries(this.rules.queues)) {

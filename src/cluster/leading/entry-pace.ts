@@ -7,7 +7,9 @@
 //   share an entry with that change. While an entry from such a caller is in flight, the next entry is also held back, for a limited time.
 // - During a backlog, the results of longer runs wait for a small share of their duration. Their slots lose less by that than by an entry
 //   for each result, which keeps every member's threads busy.
-// - No entry follows a small one with enqueued jobs while that is in flight. Its own new jobs would need a third entry to start (H29).
+// - Enqueued jobs don't follow an entry in flight unless that is full, and no entry follows a small one with such jobs. They would lose
+//   their start in their own entry, and take it from the next jobs too (H29).
+// - No result is held back just after a caller has begun to wait for one.
 
 import { limits } from "../../limits.ts";
 
@@ -19,7 +21,9 @@ export class EntryPace {
   lastAtMs = NEVER;
   inFlightMax: number = limits.entriesInFlightUsual;
   lastHadChanges = false;
-  private lastWasFull = false;
+  /** Until then, a caller is probably waiting for the next result. */
+  resultAwaitedUntilMs = NEVER;
+  lastWasFull = false;
   private lastWasAwaited = false;
   private itemsPerSecond = 0;
   private callerExpectedUntilMs = NEVER;
@@ -46,6 +50,10 @@ export class EntryPace {
     // Wait longer for a caller that sent a batch of jobs. Responding to a batch and preparing the next one both take extra time.
     const returnMs = changeBytes < limits.callerBatchBytes ? limits.callerReturnMs : 2 * limits.callerReturnMs;
     if (changeBytes > 0) this.callerExpectedUntilMs = nowMs + returnMs;
+  }
+
+  resultAwaited(nowMs: number): void {
+    this.resultAwaitedUntilMs = nowMs + limits.resultAwaitedMs;
   }
 
   /** Returns the earliest time at which the next entry may be proposed, assuming that no one is waiting for it. */

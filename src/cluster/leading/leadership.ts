@@ -108,8 +108,11 @@ export class Leadership {
   private hasTriedHandover = false;
   private readonly wheel: Wheel;
   private readonly book: ScheduleBook;
-  private readonly pace = new EntryPace();
+  readonly pace = new EntryPace();
   private isNothingDue = false;
+  private readonly self: string;
+  /** The last entry may start a job on a follower's worker, which learns of that only with the commit. */
+  private mayStartAtFollower = false;
   private planning = { atMs: 0, areAllUsable: false };
   /** When there was last nothing that could be put into an entry, and how much waited then. */
   private nothingAtMs = Number.NEGATIVE_INFINITY;
@@ -150,6 +153,7 @@ export class Leadership {
     io: LeadershipIo,
   ) {
     this.steward = io.steward;
+    this.self = io.housekeeping.self;
     this.members = io.housekeeping;
     this.timings = io.timings;
     this.logs = io.logs;
@@ -321,7 +325,7 @@ export class Leadership {
   }
 
   get nextExpectedMs(): number {
-    return this.pace.expectedByMs;
+    return this.mayStartAtFollower ? Number.NEGATIVE_INFINITY : this.pace.expectedByMs;
   }
 
   /** What is due and does not start, and why. */
@@ -337,7 +341,8 @@ export class Leadership {
 
   /** Whether so much is on its way that the next entry waits (L3), or the cluster has yet to begin. */
   get isHeld(): boolean {
-    if (this.proposals.isOvertaken && this.proposals.entriesInFlight > 0) return true;
+    const { isOvertaken, hasFewEnqueues, entriesInFlight } = this.proposals;
+    if (entriesInFlight > 0 && (isOvertaken || (hasFewEnqueues && !this.pace.lastWasFull))) return true;
     return this.founding !== undefined || this.proposals.entriesInFlight >= this.pace.inFlightMax;
   }
 
@@ -347,10 +352,11 @@ export class Leadership {
     return this.pace.refillMs(isRefill ? desk.shortestRunMs : Infinity);
   }
 
-  /** A caller waits for its change, then for its job to start. A worker with a backlog waits for its slots to be refilled. */
-  private isAwaited(hasDue: boolean): boolean {
-    const { proposals, planner: { pools } } = this;
+  /** A caller waits for its change, its job's start and its result. A worker with a backlog waits for its slots to be refilled. */
+  private isAwaited(hasDue: boolean, nowMs: number): boolean {
+    const { proposals, desk, planner: { pools } } = this;
     if (proposals.entriesInFlight > 0) return false;
+    if (desk.hasChildResults || (desk.resultsWaiting > 0 && nowMs < this.pace.resultAwaitedUntilMs)) return true;
     const mayHaveNewJobs = this.pace.lastHadChanges && this.nothingAtMs < this.pace.lastAtMs;
     return proposals.waiting > 0 || (hasDue && (pools.isShort ? this.desk.hasWorkerResults : mayHaveNewJobs));
   }
@@ -366,7 +372,7 @@ export class Leadership {
     if (this.steward.isLowering) return false;
     if (this.isHeld) return false;
     if (nowMs < this.refillMs) return false;
-    const isAwaited = this.isAwaited(hasDue);
+    const isAwaited = this.isAwaited(hasDue, nowMs);
     if (!isAwaited && nowMs < this.pace.nextMs(this.isNothingDue) && waiting < limits.entryItemsMax) return false;
     const draft = this.draft(nowMs, hasDue);
     if (!draft) {
@@ -462,11 +468,9 @@ export class Leadership {
     for (const command of steps) out.command(command);
     const starts = hasDue ? Math.min(most, this.members.diskPace?.startsMax(nowMs) ?? most) : most;
     const planned = reading.trusted && starts > 0 ? this.plan(out, reading.nowMs, nowMs, starts, results) : undefined;
-    // Nothing can be ahead of a new job if nothing is due, and no entry in flight can make anything due (H29).
-    const isClear = !hasDue && this.proposals.entriesInFlight === 0;
-    if (isClear && changeBytes > 0 && this.operations.stops.isEmpty && this.wheel.nextWakeMs() > reading.nowMs) {
-      out.command({ kind: "startNew", most, ...this.planner.pools.forNewJobs() });
-    }
+    const isClear = !hasDue || (planned !== undefined && this.planner.startsAllDue(planned));
+    this.mayStartAtFollower = false;
+    if (isClear && changeBytes > 0) this.startNew(out, reading.nowMs, most);
     const count = planned?.count ?? 0;
     const queued = planned?.queueing.length ?? 0;
     this.startsMore = count >= most && queued === 0;
@@ -485,6 +489,14 @@ export class Leadership {
       data, clockMs: reading.nowMs, changes: out.changes, commands, results, planned, items, planItems, changeBytes, isFull, hasStep,
       onSettled: out.onSettled, archived: archive && Math.min(archive.most, this.state.jobs.pool.parkedCount),
     };
+  }
+
+  /** Nothing can be ahead of a new job if nothing due is left, and no entry in flight can make anything due (H29). */
+  private startNew(out: EntryWriter, clockMs: number, most: number): void {
+    if (this.proposals.entriesInFlight > 0 || !this.operations.stops.isEmpty || this.wheel.nextWakeMs() <= clockMs) return;
+    const offered = this.planner.pools.forNewJobs();
+    out.command({ kind: "startNew", most, ...offered });
+    this.mayStartAtFollower = offered.sessions.some((session) => (this.desk.gateOf(session) ?? this.self) !== this.self);
   }
 
   /** Whether entries have lately been full of starts. */

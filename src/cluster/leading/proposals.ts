@@ -110,6 +110,11 @@ export class Proposals {
     return this.confirmations > 0;
   }
 
+  /** Whether a few changes wait, and the first of them enqueues jobs. */
+  get hasFewEnqueues(): boolean {
+    return this.queue[0]?.change.kind === "create_many" && this.queueBytes <= limits.bulkSmallMaxBytes;
+  }
+
   private push(waiting: Waiting): void {
     this.queue.push(waiting);
     this.count(waiting, 1);
