@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect, defineJob } from "../../src/library/index.ts";
 import { World } from "../sim/world.ts";
-import { layOut, TOKEN, type RealNode } from "../support/processes.ts";
+import { gauge, layOut, TOKEN, until, type RealNode } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
 import { Tap } from "../support/tap.ts";
 
@@ -57,3 +57,19 @@ for (const transport of ["streams", "HTTP"] as const) {
     assert.ok(taps.some(({ cuts }) => cuts > 0));
   });
 }
+
+test("a busy library moves to the leader, but only if it was given that address", async (t) => {
+  const { nodes, client } = await layOut(t, ["a", "b", "c"]);
+  for (const node of nodes) node.start();
+  await Promise.all(nodes.map((node) => node.ready()));
+  const { leader_id: leaderId } = await client.cluster.status();
+  const leaderLast = nodes.toSorted((one, other) => Number(one.id === leaderId) - Number(other.id === leaderId));
+  const later = defineJob("later");
+  const streamsAt = (): Promise<number[]> => Promise.all(leaderLast.map((node) => gauge(node, "pawl_api_streams")));
+  await using all = connect({ servers: leaderLast.map(({ api }) => api), token: TOKEN });
+  await using followers = connect({ servers: leaderLast.slice(0, 2).map(({ api }) => api), token: TOKEN });
+  await until("one of them has a stream to the leader", 30_000, async () => {
+    for (let left = 50; left > 0; left--) await Promise.all([all, followers].map((pawl) => pawl.enqueue(later, undefined, { in: "1h" })));
+    return (await streamsAt())[2] === 1;
+  });
+});
