@@ -70,7 +70,7 @@ import { STREAM_PATH } from "../protocol/stream.ts";
 import { admission } from "./admission.ts";
 import { serveUpgrades } from "./http/upgrades.ts";
 import type { StreamParts } from "./stream/requests.ts";
-import { streamRoute, Streams } from "./stream/sockets.ts";
+import { streamRoute, LibraryStreams } from "./stream/sockets.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;
@@ -305,7 +305,7 @@ function renewCertificate(server: unknown, { key, cert }: { readonly key: string
 }
 
 /** Checks token, permission and origin of every request, known route or not, before its body is read (A16). */
-function guard(app: FastifyInstance, parts: Omit<StreamParts, "problemFor">, workers: WorkerSockets | undefined): Streams {
+function guard(app: FastifyInstance, parts: Omit<StreamParts, "problemFor">, workers: WorkerSockets | undefined): LibraryStreams {
   const check = (request: FastifyRequest, reply: FastifyReply): void => {
     reply.header("x-content-type-options", "nosniff").header("cache-control", "no-store");
     const early = { header: (name: string, value: string) => reply.header(name, value), closeAfter: () => closeAfter(reply) };
@@ -314,7 +314,7 @@ function guard(app: FastifyInstance, parts: Omit<StreamParts, "problemFor">, wor
   app.addHook("onRequest", (request, reply, done) => settle((error) => done(error ?? undefined), () => check(request, reply)));
   const problemFor: StreamParts["problemFor"] = (error, changes, url) =>
     noted(error, changes, { method: "POST", url, log: app.log }, parts.system);
-  const streams = new Streams({ ...parts, problemFor });
+  const streams = new LibraryStreams({ ...parts, problemFor });
   const upgrades = new Map([[STREAM_PATH, streams.upgrade]]);
   serveUpgrades(app.server, workers === undefined ? upgrades : upgrades.set(WORKERS_PATH, workers.admit.bind(workers)));
   return streams;

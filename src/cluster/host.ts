@@ -14,7 +14,6 @@ import type { PeerAddress } from "../net/address.ts";
 import type { Circle } from "../raft/types.ts";
 import type { ExitEvidence } from "../net/exits.ts";
 import type { LinkIdentity } from "../net/identity.ts";
-import type { CallReply } from "../worker/remote/calls.ts";
 import { WorkerSession } from "../worker/session.ts";
 import { assemble } from "./assemble.ts";
 import type { Assembled, AssembleOptions } from "./assemble.ts";
@@ -37,9 +36,9 @@ import { logSizesFor } from "../storage/log/logsegments.ts";
 import { machineSizes } from "../storage/machine-sizes.ts";
 import { usualPace } from "./time/pace.ts";
 import type { Answering, Order } from "./leading/proposals.ts";
-import { packReplies } from "./call-replies.ts";
+import { PendingReplies } from "./replies.ts";
 import { bytesOf, replaced, sendable } from "./port.ts";
-import type { ChangeOutcome, CoreOptions, CoreToFace, FaceToCore } from "./port.ts";
+import type { CoreOptions, CoreToFace, FaceToCore } from "./port.ts";
 import { answerFor, figuresFor } from "./overview.ts";
 import { timed } from "./figures/timings.ts";
 import type { Timings } from "./figures/timings.ts";
@@ -84,7 +83,7 @@ export class Host {
   readonly oldData: OldDataGuard;
   private session: WorkerSession | undefined;
   private readonly attached: AttachedWorkers;
-  private outgoing = { outcomes: [] as ChangeOutcome[], replies: [] as CallReply[] };
+  private readonly replies = new PendingReplies((message) => this.parts.post(message));
   private readonly callingHost: CallingHost;
   readonly peers: Whereabouts;
   readonly health: HealthExchange;
@@ -119,7 +118,7 @@ export class Host {
     this.health = new HealthExchange({ options: parts.options, system: parts.system, core: () => this.assembled, send });
     this.logs = new RemoteLogs({ post: parts.post, send });
     const inNodeTime = withWallClock(parts.system, () => this.assembled?.replica.clock.ownMs());
-    this.callingHost = { system: inNodeTime, reply: (reply) => void this.outbox().replies.push(reply) };
+    this.callingHost = { system: inNodeTime, reply: (reply) => this.replies.addReply(reply) };
     this.attached = new AttachedWorkers(parts.system, () => this.assembled, (messages) => parts.post({ kind: "workers", messages }));
   }
 
@@ -257,7 +256,7 @@ export class Host {
     this.noteState();
     if (this.eventsWanted) this.parts.post({ kind: "events" });
     this.noteStanding();
-    this.sendOutbox();
+    this.replies.send();
   }
 
   /** Until all that was committed at the opening is applied, a state may have revoked credentials, or an earlier cluster's id. */
@@ -402,22 +401,8 @@ export class Host {
 
   private answering(id: number): Answering {
     return (outcome) => {
-      this.outbox().outcomes.push(outcome instanceof PawlError ? { id, error: sendable(outcome) } : { id, reply: outcome });
+      this.replies.addOutcome(outcome instanceof PawlError ? { id, error: sendable(outcome) } : { id, reply: outcome });
     };
-  }
-
-  /** The outcomes and the replies to workers leave as one message, at the end of the turn or of its applying. */
-  private outbox(): Host["outgoing"] {
-    const { outgoing } = this;
-    if (outgoing.outcomes.length + outgoing.replies.length === 0) queueMicrotask(() => this.sendOutbox());
-    return outgoing;
-  }
-
-  private sendOutbox(): void {
-    const { outcomes, replies } = this.outgoing;
-    if (outcomes.length + replies.length === 0) return;
-    this.outgoing = { outcomes: [], replies: [] };
-    this.parts.post({ kind: "changed", outcomes, replies: packReplies(replies) });
   }
 
   private async answer({ id, query, consistency }: Extract<FaceToCore, { kind: "query" }>, caller: Caller): Promise<void> {

@@ -99,6 +99,9 @@ export const retentionLimits = {
    */
   archiveJobs: 2_048,
   archiveJobsMax: 4_096,
+  /** While callers wait for its entries, the leader archives this many jobs together, or those of this long. */
+  archiveGroupJobs: 16,
+  archiveGroupMaxMs: 50,
   /** Every replica must stop at the same job, so changing this takes a new state version. */
   archiveMaxBytes: 8 * MIB,
   /** Archiving waits once this much has been archived since the last checkpoint began. */

@@ -47,3 +47,15 @@ test("H49g: archiving waits for a checkpoint, even while results come in", () =>
   bodies.appendedBytes = 0;
   assert.equal(archiving.isReady(0), true);
 });
+
+test("jobs that end in callers' entries are archived in groups, or a moment later", () => {
+  const { state } = new Machine();
+  const archiving = new Archiving(state, limits, undefined, 0);
+  const end = (): boolean => {
+    const isArchived = archiving.command(0, 1, true) !== undefined;
+    state.jobs.pool.park(state.jobs.pool.take());
+    return isArchived;
+  };
+  assert.deepEqual([end(), archiving.isReady(0), archiving.isReady(limits.archiveGroupMaxMs)], [false, false, true]);
+  assert.equal(Array.from({ length: limits.archiveGroupJobs }, end).indexOf(true), limits.archiveGroupJobs - 2);
+});

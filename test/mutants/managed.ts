@@ -40,6 +40,11 @@ export const managing: readonly Mutant[] = [
     find: 'aheadMs > 0 ? "newer" : "older"',
     put: '"newer"',
   }),
+  mutant("H25i", "a link follows another's job", "test/process/apply.test.ts", {
+    file: "src/api/apply/routes.ts",
+    find: "if (upstream === undefined) return each;",
+    put: "return each;",
+  }),
   mutant("H25h", "a replacement forgets the skips", racing, { file: replacing, find: "skips.set(job, skips)", put: "skips.set(job, [])" }),
   mutant("H25h", "a replacement ends the mute", racing, { file: replacing, find: "{ ...alert, mutedUntilMs }", put: "alert" }),
   mutant("H25h", "a replacement counts its runs from zero", racing, { file: replacing, find: "carryRuns(state, job, runCount);", put: "" }),

@@ -31,7 +31,7 @@ export const timelines: readonly string[] = [
   ...lettered("H22", "i"),
   ...lettered("H23", "g"),
   ...lettered("H24", "f"),
-  ...lettered("H25", "h"),
+  ...lettered("H25", "i"),
   ...lettered("H26", "k"),
   ...lettered("H27", "f"),
   ...lettered("H28", "j"),

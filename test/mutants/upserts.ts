@@ -72,8 +72,8 @@ export const upserts: readonly Mutant[] = [
   }),
   mutant("H28g", "a busy debounce can't be paused", cluster, {
     file: "src/cluster/leading/leadership.ts",
-    find: "this.proposals.isOvertaken &&",
-    put: "false &&",
+    find: "(isOvertaken ||",
+    put: "(false ||",
   }),
   mutant("H28i", "a new job on hold starts at once", simulated, {
     file: "src/jobs/apply/applyitems.ts",

@@ -28,7 +28,7 @@ export const streamRoute: Route = route({
 
 type Stream = { readonly upgrade: IncomingMessage; readonly open: Map<number, StreamResponse>; isUsed: boolean; isEnding: boolean };
 
-export class Streams {
+export class LibraryStreams {
   private readonly parts: StreamParts;
   private readonly requests: StreamRequests;
   private readonly streams = new Map<WebSocket, Stream>();

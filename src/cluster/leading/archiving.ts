@@ -1,5 +1,6 @@
 // Decides when finished one-off jobs are archived to disk. A job is normally archived by the log entry that ends it. Under peak load,
 // archiving is delayed to leave the CPU free for starting jobs. The delay is limited, so that the job table can't keep growing.
+// While callers wait for the entries, jobs are archived in groups, which costs each of them less.
 
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
@@ -21,6 +22,7 @@ export class Archiving {
   /** When the archive backlog was last empty. */
   private emptyAtMs: number;
   private entriesInFlight = 0;
+  private groupUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(state: State, pace: ArchivePace, bodies: AppendedBodies | undefined, nowMs: number, diskPace?: DiskPace) {
     this.diskPace = diskPace;
@@ -33,11 +35,15 @@ export class Archiving {
   /** Whether the leader should propose an entry just to archive jobs. */
   isReady(nowMs: number): boolean {
     if (this.state.jobs.pool.parkedCount === 0) this.emptyAtMs = nowMs;
-    return this.state.jobs.pool.parkedCount > 0 && this.entriesInFlight === 0 && this.isTime(nowMs);
+    return this.state.jobs.pool.parkedCount > 0 && nowMs >= this.groupUntilMs && this.entriesInFlight === 0 && this.isTime(nowMs);
   }
 
-  command(nowMs: number, results: number): Extract<Command, { kind: "archive" }> | undefined {
+  command(nowMs: number, results: number, hasCallers = false): Extract<Command, { kind: "archive" }> | undefined {
     if (results >= this.pace.archiveBusyItems) this.busyAtMs = nowMs;
+    const { parkedCount } = this.state.jobs.pool;
+    if (parkedCount === 0) this.groupUntilMs = hasCallers ? nowMs + limits.archiveGroupMaxMs : nowMs;
+    if (parkedCount + results >= limits.archiveGroupJobs) this.groupUntilMs = nowMs;
+    if (nowMs < this.groupUntilMs) return undefined;
     const backlog = this.isReady(nowMs) ? this.pace.archiveJobs : 0;
     if (results + backlog === 0 || !this.isTime(nowMs)) return undefined;
     if (Number.isFinite(this.diskPace?.stepBytes)) {

@@ -456,7 +456,7 @@ export class Leadership {
     const results = startsFirst || isEarly ? undefined : this.desk.takeResultItems(isLongPeak ? 2 * most : most);
     const resultCount = before - this.desk.resultsWaiting;
     if (results) out.command({ kind: "results", items: results });
-    const archive = this.archiving.command(nowMs, resultCount);
+    const archive = this.archiving.command(nowMs, resultCount, resultCount > 0 && this.proposals.waiting > 0);
     if (archive) out.command(archive);
     const commands = this.desk.takeCommands();
     for (const command of commands) out.command(command);
