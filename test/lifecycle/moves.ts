@@ -301,8 +301,8 @@ export const moves = {
     when: ({ runs }) => runs.length < 3,
     ...onUnfinished((job, model) => {
       const hasSteps = job.deadLetter?.hasSteps || ownRuns(model).some((run) => run.hasSteps && run.lastBecause !== "replaced");
-      if (hasSteps && hasOneRun(job, model)) return "refused";
       queueIfDue(model, job);
+      if (hasSteps && hasOneRun(job, model) && (isOneOff(model) || !job.isDue)) return "refused";
       addRun(model, job, { isExtra: true });
       return "triggered";
     }),

@@ -26,6 +26,8 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
   ["a schedule waits for a replaced attempt", "recurring", "wait", "cancel", "set", "wait", "succeed"],
   ["a cancelled extra run doesn't free the key", "one-off", "wait", "trigger", "succeed", "stop the run", "enqueue again"],
   ["a summary whose run was stopped wasn't deleted", "summary", "wait", "stop the run"],
+  ["a due summary with steps offers no trigger", "summary", "trigger", "step and sleep", "wait", "trigger"],
+  ["a paused summary doesn't get its last run by a trigger", "summary", "trigger", "step and sleep", "wait", "pause", "trigger"],
   ["an erased job keeps its id, and can be set", "one-off", "erase", "wait", "succeed", "erase", "enqueue again", "set", "succeed"],
   ["an erased job can't be redriven", "one-off", "wait", "throw", "wait", "throw", "erase", "redrive", "set"],
   ["a cancelled job is erased once its attempt has ended", "one-off", "wait", "cancel", "erase", "succeed", "erase", "enqueue again"],
@@ -38,6 +40,9 @@ const cases: readonly (readonly [string, Subject["kind"], ...MoveName[]])[] = [
 ];
 
 for (const [name, kind, ...sequence] of cases) test(name, () => assertAgreement({ kind, isAtMostOnce: false }, sequence));
+
+test("a summary that completed despite a cancellation, and then failed, wasn't deleted", () =>
+  assertAgreement({ kind: "summary", isAtMostOnce: true }, ["wait", "cancel all", "succeed", "summarize", "wait"]));
 
 test("once a replaced run is lost, the failures of all runs count", async () => {
   const loss: MoveName[] = ["wait", "set", "trigger", "lose the worker", "start the worker"];

@@ -111,7 +111,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const { schedule } = job.spec;
   if (endedAtMs === undefined) return undefined;
   // An attempt that completes overrides the cancellation (H22i).
-  const deleted = status === "completed" && atMs >= endedAtMs ? undefined : past?.turns.findLast(({ did }) => did === "delete");
+  const deleted = status !== "cancelled" && atMs >= endedAtMs ? undefined : past?.turns.findLast(({ did }) => did === "delete");
   const isDeleted = deleted !== undefined || status === "cancelled";
   const overMs = deleted?.atMs ?? endedAtMs;
   if (atMs < overMs) return undefined;

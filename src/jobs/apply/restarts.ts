@@ -18,9 +18,15 @@ import { attachMailbox } from "./steplife.ts";
  * replace the run of a job that merely uses steps, because debouncing needs that.
  */
 export function restartProblem(state: State, job: number, jobId: string, isSet = false): Reply | undefined {
+  const { jobs } = state;
+  if (job !== 0 && (!jobs.has(job, jobFlags.oneShot) || jobs.has(job, jobFlags.deleted))) return undefined;
+  return begunProblem(state, job, jobId, isSet);
+}
+
+/** The refusal that the job gets once it is a one-off job. */
+export function begunProblem(state: State, job: number, jobId: string, isSet = false): Reply | undefined {
   const { jobs, live, steps } = state;
   const counts = (marks: number | undefined): boolean => !isSet || !isPromoted(marks);
-  if (job !== 0 && (!jobs.has(job, jobFlags.oneShot) || jobs.has(job, jobFlags.deleted))) return undefined;
   const mayBeDead = job === 0 ? state.deadLetters > 0 : jobs.has(job, jobFlags.dead);
   const letter = mayBeDead ? findDeadLetter(state, jobId) : undefined;
   const isDead = letter?.steps?.isWorkflow === true && counts(steps.find(letter.sequence)?.extras?.abilities);

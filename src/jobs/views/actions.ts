@@ -5,6 +5,7 @@ import { jobActionNames, type OfferedActions } from "../../definition/actions.ts
 import { findJob } from "../apply/applychanges.ts";
 import { redriveProblem } from "../apply/applyfailures.ts";
 import { copiesToTrigger } from "../apply/everynode.ts";
+import { waitsThrough, waitsThroughShortage } from "../breaks.ts";
 import { isGroupItem } from "../families/relatives.ts";
 import { canSummarize } from "../families/summarize.ts";
 import { canWake } from "../apply/wake.ts";
@@ -14,7 +15,7 @@ import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
-import { rescheduleWarning, restartProblem } from "../apply/restarts.ts";
+import { begunProblem, rescheduleWarning, restartProblem } from "../apply/restarts.ts";
 import { deletedRowOf } from "./show.ts";
 import { redriveWarning } from "../families/redrives.ts";
 import { cancellableFailure } from "../apply/final-cancel.ts";
@@ -38,7 +39,7 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
     summarize: canSummarize(state, jobId),
     trigger:
       isActive &&
-      restartProblem(state, job, jobId) === undefined &&
+      (getsLastRun(state, job) ? begunProblem : restartProblem)(state, job, jobId) === undefined &&
       !isHook &&
       (!everyNode.isParent(job) || copiesToTrigger(state, job).length > 0),
     pause: isActive && !isHook && !jobs.has(job, jobFlags.paused) && !isLastRun,
@@ -53,4 +54,13 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
     ...(letter && { redriveWarning: redriveWarning(state, jobId, letter) }),
     ...(offers.update && { rescheduleWarning: rescheduleWarning(state, job, jobId) }),
   };
+}
+
+/** Whether a trigger would first give a dependent job the run that is due, and that run is its last. It is then a one-off job. */
+function getsLastRun(state: State, job: number): boolean {
+  const { jobs, links } = state;
+  const dueMs = jobs.dueAtMs[job] as number;
+  if (!jobs.has(job, jobFlags.follows) || dueMs === 0 || dueMs > state.clockMs) return false;
+  if (waitsThrough(state, job, "unchanged") || waitsThroughShortage(state, job)) return false;
+  return links.edgesOf(job).some(({ upstream, ends }) => upstream === 0 && ends.length <= 1);
 }
