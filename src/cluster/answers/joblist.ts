@@ -83,7 +83,7 @@ export class JobList {
   one(jobId: string): JobView | undefined {
     const job = findJob(this.state, jobId);
     const ended = job === 0 ? findEnded(this.state, jobId) : undefined;
-    const view = job !== 0 ? withStop(this.state, job, this.show(job, true)) : ended && this.showEnded(ended, true);
+    const view = job !== 0 ? withStop(this.state, this.history, job, this.show(job, true)) : ended && this.showEnded(ended, true);
     const upstreams = view && upstreamsOf(this.state, job, view.spec);
     if (view === undefined) return undefined;
     const keptFromMs = this.state.historyFromDay * DAY_MS;

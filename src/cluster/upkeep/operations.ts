@@ -98,7 +98,7 @@ export class OperationRunner {
     failed: (error: unknown) => void,
   ) {
     this.state = state;
-    this.stops = new StoppedJobs(state);
+    this.stops = new StoppedJobs(state, history);
     this.cold = cold;
     this.history = history;
     this.diskPace = diskPace;

@@ -29,6 +29,20 @@ export function errorOfEnded(state: State, history: Records, jobId: string, { st
   return status === "completed" || ordinal === 0 ? undefined : errorOfRecord(state, history, ordinal, () => jobId);
 }
 
+function mayHaveError({ jobs, live }: State, job: number): boolean {
+  const newest = jobs.liveHead[job] as number;
+  return newest === 0 ? jobs.lastEnding(job) === FAILED : live.attempt[newest] !== 0 && live.state[newest] !== liveState.sleeping;
+}
+
+/** The error that a list shows for a job in the table. */
+export function errorOfJob(state: State, history: Records | undefined, job: number, jobId: () => string): string | undefined {
+  if (!mayHaveError(state, job)) return undefined;
+  const newest = state.jobs.liveHead[job] as number;
+  if (newest === 0) return errorOfRecord(state, history, state.jobs.history(job), jobId);
+  const note = state.cold.get(coldKeys.note(state.live.sequence[newest] as number));
+  return note && utf8Text(note);
+}
+
 function errorOfRecord(state: State, history: Records | undefined, ordinal: number, jobId: () => string): string | undefined {
   const record = history?.record(ordinal);
   if (record === undefined) return findDeadLetter(state, jobId())?.error;
@@ -79,7 +93,7 @@ class ErrorSearch {
     const until = ahead?.job ?? this.definitions.position;
     for (const end = Math.min(until, this.at + STEP_ROWS); this.at < end;) {
       const job = this.at++;
-      if (this.mayHaveError(job) && this.fits(job)) return this.matches(job) ? job : 0;
+      if (mayHaveError(this.state, job) && this.fits(job)) return this.matches(job) ? job : 0;
     }
     if (ahead === undefined || this.at < until) return 0;
     [this.at, this.ahead] = [until + 1, undefined];
@@ -90,23 +104,10 @@ class ErrorSearch {
     return this.scan.next(job, job + 1) === job;
   }
 
-  private mayHaveError(job: number): boolean {
-    const { jobs, live } = this.state;
-    const newest = jobs.liveHead[job] as number;
-    return newest === 0 ? jobs.lastEnding(job) === FAILED : live.attempt[newest] !== 0 && live.state[newest] !== liveState.sleeping;
-  }
-
   private matches(job: number): boolean {
-    if (!containsError(this.search, this.state.classOf(job).spec.jobType, this.errorOf(job))) return false;
+    const error = errorOfJob(this.state, this.history, job, () => this.definitionOf(job).jobId);
+    if (!containsError(this.search, this.state.classOf(job).spec.jobType, error)) return false;
     const definition = this.definitionOf(job);
     return definition.jobId.startsWith(this.filter.prefix ?? "") && hasTraits(settingsOf(definition), this.filter);
-  }
-
-  private errorOf(job: number): string | undefined {
-    const { state } = this;
-    const newest = state.jobs.liveHead[job] as number;
-    if (newest === 0) return errorOfRecord(state, this.history, state.jobs.history(job), () => this.definitionOf(job).jobId);
-    const note = state.cold.get(coldKeys.note(state.live.sequence[newest] as number));
-    return note && utf8Text(note);
   }
 }

@@ -28,6 +28,7 @@ import { hookedJobId } from "../../../base/abilities.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
 import { DeletionOrder } from "./deletion-order.ts";
+import { errorOfJob, type Records } from "./error-search.ts";
 
 type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants" | "final"> &
   Partial<Pick<OperationRow, "end" | "running" | "beganAtMs">>;
@@ -161,13 +162,15 @@ export class JobSelector {
       .toReversed();
   }
 
-  /** Checks a job that the table search hasn't found against the whole selection. */
-  changes(job: number): boolean {
+  /** Checks a job that the table search hasn't found against the whole selection. A wide search needs `history`. */
+  changes(job: number, history?: Records): boolean {
     const { state, filter, operation, rights } = this;
     if (this.scan.next(job, job + 1) !== job || !this.fits(job) || !this.mayChange(job)) return false;
     const definition = definitionOf(state, job);
     const spec = filter.search === undefined ? { ...settingsOf(definition), payload: null } : specOf(definition);
-    return isSelected(operation, definition.jobId, spec, rights);
+    if (isSelected(operation, definition.jobId, spec, rights)) return true;
+    const error = filter.isWide === true ? errorOfJob(state, history, job, () => definition.jobId) : undefined;
+    return error !== undefined && isSelected(operation, definition.jobId, spec, rights, error);
   }
 
   mayChange(job: number): boolean {

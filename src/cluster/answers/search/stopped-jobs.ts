@@ -7,8 +7,10 @@ import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { isAtLetters, stopsJobs, type OperationFields, type OperationRow } from "../../../jobs/tables/operations.ts";
 import { operationWait } from "../../../definition/stop-waits.ts";
 import type { JobView } from "../../../jobs/views.ts";
+import { unlessMissing } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
 import type { Stops } from "../../../planner/withheld.ts";
+import type { Records } from "./error-search.ts";
 import { JobSelector } from "./jobselector.ts";
 
 type Stopping = OperationFields & Pick<OperationRow, "number" | "index" | "beganAtMs">;
@@ -16,14 +18,16 @@ type Selecting = { readonly operation: Stopping; readonly selector: JobSelector 
 
 export class StoppedJobs implements Stops {
   private readonly state: State;
+  private readonly history: Records | undefined;
   /** The operations whose entries are in flight. They have negative numbers. */
   private readonly proposed = new Map<number, Stopping>();
   private proposals = 0;
   /** Selectors remember what they have read, so they are valid for one applied entry. */
   private known: { readonly index: number; readonly open: readonly Selecting[] } | undefined;
 
-  constructor(state: State) {
+  constructor(state: State, history: Records | undefined) {
     this.state = state;
+    this.history = history;
   }
 
   get isEmpty(): boolean {
@@ -45,8 +49,9 @@ export class StoppedJobs implements Stops {
     return this.open.some(({ operation }) => operation.number === number);
   }
 
+  /** A job whose error this node has yet to fetch may match, so it waits as the operation does (H48). */
   of(job: number): Stopping | undefined {
-    return this.open.find((each) => this.takes(each, job))?.operation;
+    return this.open.find((each) => unlessMissing(() => this.takes(each, job)) !== false)?.operation;
   }
 
   private get open(): readonly Selecting[] {
@@ -69,7 +74,7 @@ export class StoppedJobs implements Stops {
     const reached = new Set([job]);
     for (const each of reached) {
       const isAhead = each >= Number(operation.at) && each < operation.end && !state.jobs.has(each, jobFlags.deleted);
-      if (isAhead && selector.changes(each) && !selector.isKeptForFollowers(each)) return true;
+      if (isAhead && selector.changes(each, this.history) && !selector.isKeptForFollowers(each)) return true;
       if (reached.size > limits.pageMax) return false;
       reached.add(state.everyNode.copies.get(each)?.parent ?? each);
       if (operation.action === "pause") continue;
@@ -82,9 +87,9 @@ export class StoppedJobs implements Stops {
 }
 
 /** Says in a job's view that an operation holds it, unless it only has an attempt that is running or isn't due. */
-export function withStop(state: State, job: number, view: JobView): JobView {
+export function withStop(state: State, history: Records, job: number, view: JobView): JobView {
   const { execution, nextDueAtMs } = view;
-  const operation = new StoppedJobs(state).of(job);
+  const operation = new StoppedJobs(state, history).of(job);
   if (operation === undefined) return view;
   const waitingFor = operationWait(operation);
   const isLive = execution !== undefined && execution.startAtMs === undefined && execution.endAtMs === undefined;
