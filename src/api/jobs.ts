@@ -45,7 +45,7 @@ import { toNodeTime } from "./job-input/caller-clock.ts";
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [
     ...fixedRoutes(backend, system), ...aroundRoutes(backend), ...skipRoutes(backend, system), ...holdRoutes(backend),
-    ...jobGroupRoutes(backend), ...scheduleSetRoutes(backend, system),
+    ...jobGroupRoutes(backend, system), ...scheduleSetRoutes(backend, system),
     ...signalRoutes(backend, system),
     ...erasureRoutes(backend),
   ];

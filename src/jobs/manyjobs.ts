@@ -1,6 +1,7 @@
 // Request and view types for bulk operations and backfills.
 
 import type { OperationAction, OperationRow, Selection } from "./tables/operations.ts";
+import type { KeyUse } from "./command.ts";
 import type { RedriveSteps } from "./commandtypes.ts";
 
 export type OperationParams = {
@@ -28,6 +29,9 @@ export type BackfillParams = {
   /** The uid of the job that `times` was computed for. */
   readonly uid: number;
 };
+
+/** A job that is cancelled in the same entry as another, under a key of its own (H22j). */
+export type CancelledAlong = { readonly jobId: string; readonly key: KeyUse | undefined };
 
 export type ManyJobsChange =
   | ({ readonly kind: "operate" } & OperationParams)

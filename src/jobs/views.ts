@@ -15,7 +15,7 @@ import type { ExecutionFilter, JobFilter, JobSort } from "./views/filters.ts";
 import type { SurveyAnswer, SurveyQuestion } from "./views/surveys.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
 import type { origins } from "./history.ts";
-import type { DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
+import type { CancelledAlong, DueTimesAsked, DueTimesView, ManyJobsChange, OperationView } from "./manyjobs.ts";
 import type { ApplyBegin, ApplyStep, ManagedAnswer, ManagedQuestion } from "./managed.ts";
 import type { Remembered } from "./past.ts";
 import type { doneWords, ExistingJob, RefusedJob, StepNews } from "./reply.ts";
@@ -82,7 +82,7 @@ type Asked =
   /** `dependants`: those that run after it go too, else it is refused while there are any. */
   | ({ readonly kind: "cancel"; readonly jobId: string; readonly running: "leave" | "cancel" } &
       { readonly dependants?: "cancel" | undefined; readonly finished?: "leave" | undefined; readonly hold?: boolean | undefined } &
-      { readonly final?: boolean | undefined })
+      { readonly final?: boolean | undefined; readonly along?: readonly CancelledAlong[] | undefined })
   | { readonly kind: "pause"; readonly jobId: string } | { readonly kind: "resume"; readonly jobId: string }
   | { readonly kind: "release"; readonly jobId: string } | TriggerChange | SkipChange | RunChange
   /** An alert forgets what happens until then; 0 ends that. */

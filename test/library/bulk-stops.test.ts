@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { OperationRequest } from "../../src/client/operations.ts";
 import { defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { SimulatedCluster } from "../../src/testing/cluster.ts";
 import { testPawl } from "../../src/testing/index.ts";
 
 const labels = { campaign: "2" };
@@ -111,4 +112,29 @@ test("a paused job's queued run waits for the resume", async (t) => {
   await begin("resume");
   await pawl.advance("1s");
   assert.equal((await client.jobs.get(id)).status, "completed");
+});
+
+test("a pause withholds the jobs that it matches by their error", async (t) => {
+  const { pawl, client, send, begun, begin } = await start(t);
+  for (const key of "abcdefgh") await pawl.set(send, "fails", { key, cron: "0 * * * *", retry: { attempts: 1 } });
+  await pawl.advance("119m");
+  await pawl.advance("58s");
+  const before = begun.length;
+  const operation = await begin("pause", { select: { match: "down" }, rate: 1 });
+  await pawl.advance("1m");
+  assert.deepEqual([before, begun.length, (await client.operations.get(operation)).done], [8, 8, 8]);
+});
+
+test("a group is cancelled by its first change, and an item whose attempt completes counts as completed", async (t) => {
+  const { pawl, send, begun } = await start(t);
+  const names = Array.from({ length: 200 }, (_, at) => `item-${at}`);
+  await pawl.enqueueMany(send, names, { key: "all", then: send, thenPayload: "summary" });
+  await pawl.advance("500ms");
+  const group = pawl.group(send, "all");
+  const { mock } = t.mock.method(SimulatedCluster.prototype, "change");
+  assert.equal(await group.cancel(), 201);
+  const [first, ...others] = mock.calls.flatMap(({ arguments: [change, key] }) => (change.kind === "cancel" ? { ...change, key } : []));
+  assert.deepEqual([first?.along, others.length], [others.map(({ jobId, key }) => ({ jobId, key })), 200]);
+  await pawl.advance("1m");
+  assert.deepEqual([begun.length, (await group.status()).counts], [2, { completed: 2, cancelled: 198 }]);
 });

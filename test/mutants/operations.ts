@@ -44,6 +44,16 @@ export const operating: readonly Mutant[] = [
     find: "if (awaitsResume(state, slot)) state.armLive(slot);",
     put: "",
   }),
+  mutant("H22h", "a job that a pause matches by its error starts", stops, {
+    file: "src/cluster/answers/search/jobselector.ts",
+    find: "filter.isWide === true ? errorOfJob(",
+    put: "false ? errorOfJob(",
+  }),
+  mutant("H22j", "a cancelled group's items start", "test/sim/stops.test.ts", {
+    file: "src/cluster/leading/cancelled-along.ts",
+    find: "return along.map(",
+    put: "return along.slice(0, 0).map(",
+  }),
   mutant("H22i", "a job whose attempt completes stays cancelled", stops, {
     file: outcomes,
     find: '...ended, status: "completed",',

@@ -1,4 +1,4 @@
-// Cancels or pauses a backlog while it runs, and fails the leader over meanwhile (H22h, H22i).
+// Cancels or pauses a backlog while it runs, and fails the leader over meanwhile (H22h–j).
 // (I16) From the entry that begins the operation, no job that it selects starts. A job is completed if its attempt was.
 
 import assert from "node:assert/strict";
@@ -16,6 +16,7 @@ import type { SimNode } from "./node.ts";
 import { Simulation } from "./run.ts";
 
 const RATE = 3;
+const SUMMARY = "summary";
 const idsOf = (prefix: string, length: number): string[] => Array.from({ length }, (_, number) => `${prefix}${number}`);
 const [campaign, others] = [idsOf("mail-", 32), idsOf("other-", 3)];
 
@@ -29,6 +30,10 @@ class Campaign extends Simulation {
 
   get operation(): OperationRow | undefined {
     return [...this.judge.reference.state.operations.rows.values()].find(({ rate }) => rate === RATE);
+  }
+
+  get isStopped(): boolean {
+    return this.operation !== undefined || findEnded(this.judge.reference.state, SUMMARY) !== undefined;
   }
 
   async head(): Promise<SimNode> {
@@ -50,7 +55,7 @@ class Campaign extends Simulation {
       const { jobId } = definitionOf(state, state.live.job[slot] as number);
       if (!campaign.includes(jobId)) return;
       // A pause lets retries go on.
-      if (this.operation !== undefined && !this.begun.has(jobId)) this.late.push(jobId);
+      if (this.isStopped && !this.begun.has(jobId)) this.late.push(jobId);
       this.begun.add(jobId);
     };
     state.watcher = { ...watcher, started };
@@ -61,6 +66,20 @@ class Campaign extends Simulation {
 }
 
 for (const seed of seeds(1)) {
+  test(`H22j: no item starts after its group's cancellation, also across a failover (PAWL_SEED=${seed})`, async () => {
+    const cluster = new Campaign({ seed, nodes: 3, faults: [], attached: 0 });
+    await cluster.enqueue(2_000);
+    const leader = await cluster.head();
+    await cluster.askedAt(leader, 500, { kind: "create", jobId: SUMMARY, spec: spec(at(Math.floor(cluster.world.wallMs) + HOUR)) });
+    const along = campaign.map((jobId) => ({ jobId, key: undefined }));
+    await cluster.askedAt(leader, 500, { kind: "cancel", jobId: SUMMARY, running: "leave", finished: "leave", along });
+    assert.ok(cluster.isStopped);
+    cluster.crash(leader, 500);
+    await cluster.until(cluster.world.nowMs + 60_000);
+    assert.deepEqual(cluster.late, []);
+    assert.ok(cluster.begun.size > 0 && cluster.begun.size < campaign.length, `${cluster.begun.size} began`);
+    assert.ok(others.every((id) => isCompleted(cluster.judge.reference.state, id)));
+  });
   for (const [action, ageMs] of [
     ["cancel", 50],
     ["cancel", 2_000],

@@ -5,20 +5,24 @@ import { GROUP_LABEL, itemId, summaryId } from "../../base/derived-ids.ts";
 import { PawlError } from "../../base/errors.ts";
 import { whyRemoved } from "../../jobs/views/bodies.ts";
 import { itemsOf } from "../../jobs/families/relatives.ts";
-import type { Consistency, JobView } from "../../jobs/views.ts";
+import type { CancelledAlong } from "../../jobs/manyjobs.ts";
+import type { ChangeOrigin, Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import * as schemas from "../../protocol/job-groups.ts";
+import type { System } from "../../system.ts";
 import { defaultNamespace } from "../access/new-jobs.ts";
 import type { Backend } from "../backend.ts";
 import { changes, reads } from "../endpoint.ts";
+import { timeOrderedId } from "../jobid.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
+import { keyOf } from "../requester.ts";
 import { changedJob, isNotFound, refusalOf } from "../responses/change-result.ts";
 
 type Requested = Pick<Call<unknown, unknown>, "origin" | "caller">;
 type Group = { readonly items: readonly JobView[]; readonly summary: JobView | undefined; readonly headers: Record<string, string> };
 
-export function jobGroupRoutes(backend: Backend): readonly Route[] {
+export function jobGroupRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/job-groups`;
   return [
     route({
@@ -39,7 +43,8 @@ export function jobGroupRoutes(backend: Backend): readonly Route[] {
       body: schemas.groupCancellation,
       answers: { 200: schemas.groupCancelled },
       handle: async (call) => {
-        const cancelled = await cancelGroup(backend, call, await findGroup(backend, call, call.body), call.body.running ?? "leave");
+        const origin = { ...call.origin, key: call.origin.key ?? timeOrderedId(system.wallMs()) };
+        const cancelled = await cancelGroup(backend, origin, await findGroup(backend, call, call.body), call.body.running ?? "leave");
         return { body: { cancelled } };
       },
     }),
@@ -130,20 +135,26 @@ async function knownTypes(backend: Backend, consistency: Consistency | undefined
   return [...new Set([...answer.names, ...backend.jobTypes()])];
 }
 
-/** The summary goes first, or cancelling the last item would start it. Returns how many jobs were cancelled. */
-async function cancelGroup(backend: Backend, { origin }: Requested, group: Group, running: "leave" | "cancel"): Promise<number> {
+/**
+ * The summary goes first, or cancelling the last item would start it. The leader cancels the others in the same entry (H22j), so their own
+ * requests only fetch the replies, unless the leader is of 0.7.0. Returns how many jobs were cancelled.
+ */
+async function cancelGroup(backend: Backend, origin: ChangeOrigin, group: Group, running: "leave" | "cancel"): Promise<number> {
+  // Cancelled jobs are sent too, so that a request that is repeated with its idempotency key gets the same count.
+  const isSent = ({ endedAtMs, status }: JobView): boolean => endedAtMs === undefined || status === "cancelled";
+  const [first, ...others] = [group.summary ?? [], group.items].flat().filter(isSent);
+  const originOf = (jobId: string): ChangeOrigin => ({ ...origin, key: `${origin.key}#${jobId}` });
   let cancelled = 0;
   let failure: PawlError | undefined;
-  const cancel = async ({ jobId, endedAtMs, status }: JobView): Promise<void> => {
-    // Cancelled jobs are sent too, so that a request that is repeated with its idempotency key gets the same count.
-    if (failure !== undefined || (endedAtMs !== undefined && status !== "cancelled")) return;
-    const own = { ...origin, key: origin.key && `${origin.key}#${jobId}` };
-    const error = await refusalOf(backend.change({ kind: "cancel", jobId, running, finished: "leave" }, own));
+  const cancel = async (jobId: string, along?: readonly CancelledAlong[]): Promise<void> => {
+    if (failure !== undefined) return;
+    const error = await refusalOf(backend.change({ kind: "cancel", jobId, running, finished: "leave", along }, originOf(jobId)));
     if (error === undefined) cancelled++;
     else if (!isNotFound(error)) failure = (failure as PawlError | undefined)?.outcome === "unknown" ? failure : error;
   };
-  if (group.summary !== undefined) await cancel(group.summary);
-  await forEachLimited(group.items, limits.groupCancelsAtOnce, cancel);
+  const along = others.map(({ jobId }) => ({ jobId, key: keyOf(originOf(jobId)) }));
+  if (first !== undefined) await cancel(first.jobId, along);
+  await forEachLimited(others, limits.groupCancelsAtOnce, ({ jobId }) => cancel(jobId));
   if (failure === undefined) return cancelled;
   if (cancelled === 0) throw failure;
   const message = `${failure.message} (the group is partly cancelled; it's safe to cancel it again)`;

@@ -38,14 +38,14 @@ import type { TrustedClock } from "../time/clock.ts";
 import { growthRefusal } from "../members/jobcapacity.ts";
 import type { RoomParts } from "../members/jobcapacity.ts";
 import { Archiving } from "./archiving.ts";
+import { cancelledAlong } from "./cancelled-along.ts";
 import { EntryCost } from "./entrycost.ts";
 import { Housekeeping } from "../upkeep/housekeeping.ts";
 import type { HousekeepingIo, HousekeepingParts } from "../upkeep/housekeeping.ts";
 import { Founding } from "./bootstrap.ts";
 import { OperationRunner } from "../upkeep/operations.ts";
 import { Lookout } from "./alertmonitor.ts";
-import { refusalOf } from "./proposals.ts";
-import type { Proposals, Waiting } from "./proposals.ts";
+import { refusalOf, type Proposals, type Waiting } from "./proposals.ts";
 import type { Steward } from "./steward.ts";
 import type { Timings } from "../figures/timings.ts";
 import { CopyKeeper } from "./copykeeper.ts";
@@ -536,13 +536,13 @@ export class Leadership {
       const refusal = change.kind === "grow" ? growthRefusal(this.members, change.jobs) : upgradePending(this.state, change);
       if (refusal) throw refusal;
       const key = keyForLog(waiting.key);
-      const isKnown = (): boolean => key !== undefined && seenKey(this.state, key) !== undefined;
-      const judged = judge(this.state, change, isKnown);
+      const judged = judge(this.state, change, () => key !== undefined && seenKey(this.state, key) !== undefined);
       const marked = judged === undefined || judged.actor.index === UNJUDGED ? change : withCommandsMarked(this.state, change);
       const { settle, command } = planChange(this.state, this.book, marked, key, clockMs, this.servedSinceMs);
       if (settle) out.command({ kind: "plan", items: settle });
       out.command(judged === undefined ? command : { kind: "as", ...judged, command }, waiting);
       if (command.kind === "begin") out.onSettled.push(this.operations.stops.propose(command.text, clockMs));
+      for (const each of cancelledAlong(this.state, waiting)) this.change(out, each, clockMs);
     } catch (error) {
       waiting.answer(refusalOf(error));
     }
