@@ -20,15 +20,14 @@ export class ResultTally {
   runsSinceTrial = 0;
   /** How many last attempts it has got as a suspect. */
   lastResorts = 0;
-  /** Whether its latest result is a failure. This outlasts the counts, because another node's runs may take long. */
-  isFailing = false;
+  /** Like `runs`, up to `oftenRuns`. This outlasts the counts, because another node's runs may take long. */
+  failingRuns = 0;
   private recent = 0;
   private recentFailures = 0;
 
   count(isFailure: boolean, nowMs: number): void {
     if (this.recent >= fitnessLimits.recentAttempts) [this.recent, this.recentFailures] = [this.recent / 2, this.recentFailures / 2];
     this.recent++;
-    this.isFailing = isFailure;
     this.recentFailures += Number(isFailure);
     if (!isFailure) {
       [this.streak, this.runs, this.confirmed, this.lastResorts, this.completedAtMs] = [0, 0, 0, 0, nowMs];
@@ -36,6 +35,10 @@ export class ResultTally {
     }
     if (this.streak++ === 0) this.streakSinceMs = nowMs;
     this.failedAtMs = nowMs;
+  }
+
+  get isFailing(): boolean {
+    return this.failingRuns > 0;
   }
 
   get isWitness(): boolean {
@@ -104,6 +107,7 @@ export class Failures {
     if (tally === undefined) return;
     const before = this.failureInStreak(sequence);
     if (before?.tally !== tally && ++tally.runs === fitnessLimits.doubtRuns) this.hasNews = true;
+    this.noteFailingRuns(tally, Math.max(tally.failingRuns, Math.min(tally.runs, fitnessLimits.oftenRuns), 1));
     if (2 * this.failedRuns.size >= fitnessLimits.failedRunsMax) [this.olderRuns, this.failedRuns] = [this.failedRuns, new Map()];
     this.failedRuns.set(sequence, { tally, atMs: nowMs });
   }
@@ -113,6 +117,11 @@ export class Failures {
     const failure = witness?.isWitness === true ? this.failureInStreak(sequence) : undefined;
     if (failure === undefined) return;
     if (++failure.tally.confirmed === fitnessLimits.suspectConfirmations) this.hasNews = true;
+  }
+
+  private noteFailingRuns(tally: ResultTally, runs: number): void {
+    if (tally.failingRuns !== runs) this.version++;
+    tally.failingRuns = runs;
   }
 
   /** The run's latest failure, unless that node has succeeded since. */
@@ -127,7 +136,7 @@ export class Failures {
     let tally = tallies.get(session);
     if (tally === undefined) tallies.set(session, (tally = new ResultTally()));
     const { isDoubted } = tally;
-    if (tally.isFailing !== isFailure) this.version++;
+    if (!isFailure) this.noteFailingRuns(tally, 0);
     tally.count(isFailure, nowMs);
     this.hasNews ||= isDoubted !== tally.isDoubted;
     return tally;

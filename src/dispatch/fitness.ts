@@ -195,9 +195,9 @@ export class NodeFitness {
     return this.failures.version;
   }
 
-  /** Whether the node has failed the latest run of this type that it had. */
-  isFailing(session: number, needs: ClassSpec): boolean {
-    return this.failures.types.get(typeName(needs))?.tallies.get(session)?.isFailing === true;
+  /** Whether the node has failed this many of its latest runs of the type. */
+  isFailing(session: number, needs: ClassSpec, runs = 1): boolean {
+    return (this.failures.types.get(typeName(needs))?.tallies.get(session)?.failingRuns ?? 0) >= runs;
   }
 
   /** Of the nodes that are eligible for these runs, those to keep them from: at most half, and none without a witness among the rest. */

@@ -18,8 +18,10 @@ export const fitnessLimits = {
   /** A node is suspect after this many failures in a row, of which this many runs then completed elsewhere. */
   suspectFailures: 5,
   suspectConfirmations: 3,
-  /** Last attempts avoid a node once it has failed this many different runs in a row. */
+  /** Runs with one attempt avoid a node once it has failed this many different runs in a row. */
   doubtRuns: 10,
+  /** The attempt before a run's last avoids a node that has failed this many different runs in a row. */
+  oftenRuns: 3,
   /** A job type counts as busy for this long after a result. */
   busyTypeMs: 30_000,
   /** A last attempt avoids at most this many of the nodes that have failed its run. */

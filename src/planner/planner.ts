@@ -162,7 +162,9 @@ export class Planner {
     this.reserved.spareInUse = spareSlotsInUse(this.state);
     this.reserved.unanswered = unansweredAt(this.state, nowMs);
     this.targets.begin(nowMs, results);
-    this.pools.begin(rows.filter(({ session, halt }) => session !== 0 && halt === undefined && this.usable(session)));
+    const up = rows.filter(({ session, halt }) => session !== 0 && halt === undefined);
+    const usable = up.filter(({ session }) => this.usable(session));
+    this.pools.begin(usable, usable.length === up.length ? [] : up.filter(({ session }) => !this.usable(session)));
     this.nodeBreaks.begin(nowMs);
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results, nowMs);
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);

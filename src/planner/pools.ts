@@ -8,6 +8,7 @@
 // (O5) A worker gets several starts of a plan in a row if it calls their type light, so that they share a response.
 // (O6) Sick nodes come after even those. A node that keeps failing a type isn't eligible for it, apart from trials (H57).
 // (O7) Nor is one eligible for a run's last attempt if it has failed that run, or its latest of the type, unless no other is (H57g).
+//      The attempt before that avoids only nodes that have failed several.
 
 import { mayRun, hasResources } from "../jobs/apply/admission.ts";
 import type { ClassSpec } from "../definition/spec.ts";
@@ -17,13 +18,14 @@ import type { LineNeeds, RunLine } from "./line.ts";
 import type { Reserved } from "./reserved.ts";
 import { isNodeTag, nodeInTag } from "../definition/copies.ts";
 import { limits } from "../limits.ts";
+import { fitnessLimits } from "../limits/fitness.ts";
 import { declaresAtMostOnce } from "../jobs/delivery.ts";
 
 /** What the leader knows about the nodes' health. dispatch/fitness.ts explains each member. */
 export interface Fitness {
   readonly version: number;
   readonly failingVersion: number;
-  isFailing(session: number, needs: ClassSpec): boolean;
+  isFailing(session: number, needs: ClassSpec, runs: number): boolean;
   isGone(session: number): boolean;
   isLastChoice(session: number): boolean;
   shunned(needs: ClassSpec, eligible: () => readonly NodeRow[]): readonly NodeRow[];
@@ -90,12 +92,14 @@ export class Pools {
   /** These are apart, because any result can outdate them (O7). */
   private lastAttemptMatches = new Matches();
   private failingVersion = 0;
+  private silent: readonly NodeRow[] = [];
 
   constructor(reserved: Reserved) {
     this.reserved = reserved;
   }
 
-  begin(usable: readonly NodeRow[]): void {
+  /** `silent` nodes have sessions, and may be back in a moment, as after an election. */
+  begin(usable: readonly NodeRow[], silent: readonly NodeRow[] = []): void {
     const { fitness } = this;
     const isGone = ({ session }: NodeRow): boolean => fitness?.isGone(session) === true;
     const sessions = usable.some(isGone) ? usable.filter((node) => !isGone(node)) : usable;
@@ -106,7 +110,10 @@ export class Pools {
     const isAsBefore = sessions.length === numbers.length && rules?.tellTypes === this.tellTypes && rules.nameTags === this.nameTags;
     const areSame = isAsBefore && sessions.every(({ session, offer }, at) => session === numbers[at] && offer === offers[at]);
     if (!areSame || this.fitnessVersion !== (fitness?.version ?? 0)) this.group(sessions);
-    if (this.failingVersion !== (fitness?.failingVersion ?? 0)) this.lastAttemptMatches = new Matches();
+    const awaited = silent.filter((node) => !isGone(node));
+    const isKnown = this.failingVersion === (fitness?.failingVersion ?? 0) && awaited.length === this.silent.length;
+    if (!isKnown) this.lastAttemptMatches = new Matches();
+    this.silent = awaited;
     this.failingVersion = fitness?.failingVersion ?? 0;
     this.count();
   }
@@ -197,7 +204,8 @@ export class Pools {
   /** Reserves a slot and resources for a run that has used `attempts` already. Returns the session, or 0 if none has room. */
   take(line: RunLine, isClaimed: IsBarred = () => false, attempts = 0, takeSpare?: () => number): number {
     const fitting = this.fitting(line.needs);
-    if (fitting.shunned.length === 0) return this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
+    const mayBeShunned = fitting.shunned.length > 0 && line.needs.avoided === undefined;
+    if (!mayBeShunned) return this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
     const { delivery, retry, jobType } = line.needs;
     const isOnce = delivery === "at_most_once" || declaresAtMostOnce(fitting.shunned, jobType);
     const canFail = !isOnce && attempts + 1 < retry.maxAttempts;
@@ -210,7 +218,7 @@ export class Pools {
       return found === undefined ? 0 : this.given(found, line);
     };
     const takeTrusted = (): number => this.takeEligible(fitting, line, isClaimed) || (takeSpare?.() ?? 0);
-    if (!canFail) return takeTrusted() || (line.needs.avoided === undefined ? takeShunned("last_resort") : 0);
+    if (!canFail) return takeTrusted() || takeShunned("last_resort");
     return takeShunned("trial") || takeTrusted() || takeShunned("overflow");
   }
 
@@ -354,8 +362,9 @@ export class Pools {
   /** The nodes to avoid, provided that another can take the run (O7). */
   private avoidable(nodes: readonly NodeRow[], needs: LineNeeds): readonly NodeRow[] {
     const hasFailed = ({ number }: NodeRow): boolean => needs.avoided?.includes(number) === true;
-    const isDoubtful = (node: NodeRow): boolean => hasFailed(node) || this.fitness?.isFailing(node.session, needs) === true;
-    const able = largeEnough(nodes, needs);
+    const runs = needs.avoided?.length === 0 ? fitnessLimits.oftenRuns : 1;
+    const isDoubtful = (node: NodeRow): boolean => hasFailed(node) || this.fitness?.isFailing(node.session, needs, runs) === true;
+    const able = largeEnough([...nodes, ...this.silent.filter((node) => mayRun(node, needs))], needs);
     const isAvoided = [isDoubtful, hasFailed].find((rule) => !able.every(rule));
     return isAvoided === undefined ? [] : nodes.filter(isAvoided);
   }

@@ -54,13 +54,23 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57e", "a last attempt waits for a full node, however long", plays, {
     file: "src/planner/pools.ts",
-    find: ' ? takeShunned("last_resort") : 0',
-    put: " ? 0 : 0",
+    find: ' || takeShunned("last_resort");',
+    put: ";",
   }),
   mutant("H57g", "a last attempt goes to the node that failed the run", "test/planner/last-attempts.test.ts", {
     file: "src/planner/pools.ts",
     find: "? [] : nodes.filter(isAvoided)",
     put: "? [] : []",
+  }),
+  mutant("H57g", "a backlog waits with only its last attempts left", plays, {
+    file: "src/jobs/tables/failed-nodes.ts",
+    find: "failures.left > 2",
+    put: "failures.left > 1",
+  }),
+  mutant("H57g", "a last attempt doesn't wait for a node that has yet to reconnect", "test/planner/last-attempts.test.ts", {
+    file: "src/planner/pools.ts",
+    find: "silent.filter((node) => !isGone(node))",
+    put: "silent.slice(0, 0)",
   }),
   mutant("H57g", "a last attempt goes to a second broken node", plays, {
     file: "src/planner/pools.ts",

@@ -54,6 +54,11 @@ export const operating: readonly Mutant[] = [
     find: "return along.map(",
     put: "return along.slice(0, 0).map(",
   }),
+  mutant("H22k", "a resume overtakes a pause", "test/planner/operations.test.ts", {
+    file: "src/cluster/upkeep/operation-order.ts",
+    find: 'resume: "pause" }',
+    put: "}",
+  }),
   mutant("H22i", "a job whose attempt completes stays cancelled", stops, {
     file: outcomes,
     find: '...ended, status: "completed",',

@@ -72,3 +72,25 @@ test("a run still ends if it fails everywhere, has one node, or the other never 
   failOnBroken(shop);
   assert.equal(failures(shop), 1);
 });
+
+test("a last attempt waits for a node that has yet to reconnect", () => {
+  const shop = shopWith(["broken"]);
+  shop.add("job", 1, policy);
+  shop.leader.silent.add(shop.machine.state.nodes.find("n")?.session ?? 0);
+  failOnBroken(shop);
+  assert.equal(failures(shop), 0);
+});
+
+test("a last attempt never goes to a shunned node as its trial", () => {
+  const shop = shopWith(["broken"]);
+  shop.add("job", 1, { ...policy, retry: { ...policy.retry, maxAttempts: 9 } });
+  shop.leader.settle();
+  const slot = shop.running().at(-1) ?? 0;
+  const { machine } = shop;
+  machine.result(slot, "failed", machine.clockMs);
+  // As after a step's failure, when the run has more attempts than the step has tries.
+  machine.state.failedNodes.add(slot, machine.state.nodes.find("broken")?.number ?? 0, 1, true);
+  shop.shun("broken");
+  shop.leader.settle();
+  assert.ok(machine.state.live.awaitsAttempt(slot));
+});

@@ -14,6 +14,7 @@ export class Leader {
   /** As of Planner (P6). */
   servedSinceMs = Number.POSITIVE_INFINITY;
   planner: Planner | undefined;
+  readonly silent = new Set<number>();
 
   constructor(machine?: Machine) {
     this.machine = machine ?? new Machine();
@@ -22,7 +23,8 @@ export class Leader {
 
   elect(book = new ScheduleBook(this.machine.state)): void {
     const { state, wheel } = this.machine;
-    this.planner = new Planner(state, wheel, book, this.monotonicMs, () => true, () => 0.5, () => this.servedSinceMs);
+    const isUsable = (session: number): boolean => !this.silent.has(session);
+    this.planner = new Planner(state, wheel, book, this.monotonicMs, isUsable, () => 0.5, () => this.servedSinceMs);
   }
 
   /** For an entry that begins with these results. */

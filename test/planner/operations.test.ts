@@ -433,3 +433,16 @@ test("H49h: so does a bulk redrive, by the size of its jobs and not of their dea
   diskPace.mustWait = false;
   assert.equal((await cluster.finish(number)).done, 40);
 });
+
+test("H22k: a resume waits for an earlier pause that may have the same jobs, and for no other", async () => {
+  const cluster = new Cluster();
+  addJobs(cluster, 50);
+  const pause = cluster.begin({ action: "pause", select: { prefix: "job-" }, rate: 10 });
+  const unrelated = cluster.begin({ action: "resume", select: { prefix: "other-" } });
+  const resume = cluster.begin({ action: "resume", select: {} });
+  await cluster.finish(unrelated);
+  assert.equal(cluster.of(pause).endedAtMs, 0);
+  await cluster.finish(resume);
+  await cluster.finish(pause);
+  assert.deepEqual([cluster.of(pause).done, cluster.paused().length], [50, 0]);
+});

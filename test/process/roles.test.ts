@@ -86,6 +86,7 @@ admin      any        PUT    /api/v1/groups/nobody                   {"grants":[
 admin      any        DELETE /api/v1/groups/nobody
 own        any        POST   /api/v1/auth/password                   {"password":"x","new_password":"y"}
 own        any        GET    /api/v1/auth/me
+own        any        GET    /api/v1/stream
 own        any        POST   /api/v1/auth/codes
 admin      any        GET    /api/v1/users
 admin      any        POST   /api/v1/users                           {"name":"x y","grants":["viewer@reports"]}

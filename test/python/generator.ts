@@ -52,8 +52,9 @@ const names: Readonly<Record<string, readonly string[]>> = {
   "POST /cluster/members/{member_id}/demote": ["cluster.demote"],
   "GET /openapi.json": ["openapi"],
   ...Object.fromEntries(["events", "live", "activity", "forecast", "metrics", "livez", "readyz"].map((name) => [`GET /${name}`, [name]])),
-  // This route gets no Python method: it is the internal WebSocket of `pawl worker`, whose protocol changes between versions.
+  // These routes get no Python method: they are internal WebSockets, whose protocols change between versions.
   "GET /workers/connect": [],
+  "GET /stream": [],
   // No methods for OIDC login, because it needs a person with a browser. Programs use tokens.
   "GET /auth/company": [],
   "POST /auth/company/begin": [],

@@ -91,6 +91,21 @@ test("H57: broken workers make no dead letters, however long the jobs take", asy
   }
 });
 
+test("H57g: nor do they once the leader has forgotten which are broken", async () => {
+  for (const seed of seeds(1)) {
+    const cluster = new SickCluster(seed);
+    const { simulation, workers } = cluster;
+    await cluster.begin();
+    for (const [at, worker] of workers.entries()) Object.assign(worker, { takesMs: 4_000, isBroken: at < 2 });
+    cluster.oracle.window = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
+    for (let left = 40; left > 0; left--) cluster.submit({ pool: "workers" });
+    await cluster.play(6_000, 1_000, () => undefined);
+    simulation.crash(cluster.member("leader"), 1e9, "killed");
+    await cluster.play(50_000, 1_000, () => undefined);
+    assert.equal(cluster.unfinished.size, 0, `PAWL_SEED=${seed}`);
+  }
+});
+
 test("H57e: good runs start at once beside full workers, although the free one has had only bad payloads", async () => {
   const cluster = new SickCluster(1);
   await cluster.begin();

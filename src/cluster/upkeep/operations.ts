@@ -29,6 +29,7 @@ import { JobSelector } from "../answers/search/jobselector.ts";
 import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
 import { afterAction } from "../../jobs/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
+import { followsOpposite } from "./operation-order.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
@@ -206,7 +207,7 @@ export class OperationRunner {
 
   private lotOf(operation: OperationRow, nowMs: number, clockMs: number): PreparedStep | undefined {
     const { number, by, action, backfill, isDry } = operation;
-    const rights = by.number === 0 ? everything : this.state.principals.rightsOf(by.number);
+    const rights = this.rightsOf(operation);
     if (rights === undefined) {
       const reason = `${by.principal}, who started it, no longer exists`;
       return { command: { kind: "finish", key: undefined, number, reason }, jobs: [], count: 0 };
@@ -215,9 +216,15 @@ export class OperationRunner {
     const makesWork = backfill !== undefined || action === "trigger" || action === "redrive";
     if (makesWork && isDry !== true && isCrowded(this.state, operation)) return this.wait(operation, nowMs);
     if (movesPayloads(operation) && this.waitsForRoom(number)) return this.wait(operation, nowMs);
+    const namespacesOf = (each: OperationRow): ReadonlySet<string> | undefined => this.rightsOf(each)?.where("jobs:write");
+    if (followsOpposite(operation, this.state.operations.rows.values(), namespacesOf)) return this.wait(operation, nowMs);
     if (backfill !== undefined) return this.backfillLot(operation, initiator, nowMs);
     if (isAtLetters(operation)) return this.readLetters(operation, initiator);
     return this.tableLot(operation, initiator, nowMs, clockMs);
+  }
+
+  private rightsOf({ by }: OperationRow): Rights | undefined {
+    return by.number === 0 ? everything : this.state.principals.rightsOf(by.number);
   }
 
   /** An operation that writes little goes on, since deleting a few schedules can be what saves the disk. */

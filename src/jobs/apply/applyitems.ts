@@ -278,7 +278,7 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   if (isRetried || state.live.isReplaced(slot)) countFailure(state, slot, error);
   if (isRetried) {
     state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");
-    noteFailedNode(state, slot, countedAttempts(state, slot) + 1 >= state.classOfLive(slot).retry.maxAttempts);
+    noteFailedNode(state, slot, state.classOfLive(slot).retry.maxAttempts - countedAttempts(state, slot));
     return retryExecution(state, slot, item.retryAtMs, error);
   }
   state.watcher.stopped(item.sequence, item.token, state.live.session[slot] as number, "void");

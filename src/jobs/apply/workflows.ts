@@ -233,7 +233,7 @@ export function suspendWorkflow(state: State, slot: number, { seen, forMs, ticke
   else if (!isDue) uncacheDefinition(state, live.job[slot] as number);
   // Only the worker knows how many tries a step has, so any may be its last.
   if (backoff === undefined) state.failedNodes.drop(slot);
-  else if (timed.some((wait) => hasJustFailed(wait, live.attempt[slot] as number))) noteFailedNode(state, slot, true);
+  else if (timed.some((wait) => hasJustFailed(wait, live.attempt[slot] as number))) noteFailedNode(state, slot, 1);
   suspendExecution(
     state,
     slot,

@@ -4,8 +4,8 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { fitnessLimits } from "../../limits/fitness.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
-/** The nodes' numbers, latest last, and whether the next attempt may be the run's last. */
-type Failures = { readonly nodes: readonly number[]; readonly isLast: boolean };
+/** The nodes' numbers, latest last, and how many attempts the run is sure to have left. */
+type Failures = { readonly nodes: readonly number[]; readonly left: number };
 
 export class FailedNodes {
   /** By live row. Each has a cold row. */
@@ -20,21 +20,28 @@ export class FailedNodes {
     this.cold = cold;
   }
 
-  /** The nodes that the run's next attempt should avoid, in order. */
+  /**
+   * The nodes that the run's next attempt should avoid, in order. The attempt before the last has an empty list: it avoids only nodes that
+   * keep failing, so that one that nobody knows yet can't end the run.
+   */
   avoidedBy(slot: number): readonly number[] | undefined {
-    if (this.stored.size + this.unstored.size === 0) return undefined;
-    const failures = this.stored.get(slot) ?? this.unstored.get(slot);
-    return failures?.isLast === true && !this.waived.has(slot) ? failures.nodes.toSorted((one, other) => one - other) : undefined;
+    const failures = this.of(slot);
+    if (failures === undefined || failures.left > 2 || this.waived.has(slot)) return undefined;
+    return failures.left === 2 ? [] : failures.nodes.toSorted((one, other) => one - other);
+  }
+
+  of(slot: number): Failures | undefined {
+    return this.stored.size + this.unstored.size === 0 ? undefined : (this.stored.get(slot) ?? this.unstored.get(slot));
   }
 
   waive(slot: number): void {
     this.waived.add(slot);
   }
 
-  add(slot: number, node: number, isLast: boolean, isStored: boolean): void {
+  add(slot: number, node: number, left: number, isStored: boolean): void {
     const rows = isStored ? this.stored : this.unstored;
     const before = rows.get(slot)?.nodes.filter((each) => each !== node) ?? [];
-    const failures = { nodes: [...before, node].slice(-fitnessLimits.failedNodesMax), isLast };
+    const failures = { nodes: [...before, node].slice(-fitnessLimits.failedNodesMax), left };
     rows.set(slot, failures);
     if (isStored) this.cold.put(coldKeys.failedNodesOf(slot), utf8Bytes(JSON.stringify(failures)));
   }

@@ -1,4 +1,4 @@
-// Explains why a run's last attempt passes up a free slot (H57g).
+// Explains why one of a run's last attempts passes up a free slot (H57g).
 
 import { hasRoomForJob, type RunNeeds } from "../apply/admission.ts";
 import type { State } from "../state.ts";
@@ -7,7 +7,7 @@ import type { WaitingFor } from "../views.ts";
 
 /** `eligible` are the nodes that could run it. Which of them keep failing other runs is known only to the leader. */
 export function otherNodeWait(state: State, slot: number, needs: RunNeeds, eligible: () => readonly NodeRow[]): WaitingFor | undefined {
-  const avoided = state.failedNodes.avoidedBy(slot);
+  const avoided = state.failedNodes.avoidedBy(slot) && state.failedNodes.of(slot)?.nodes;
   if (avoided === undefined) return undefined;
   const { failed = [], others = [] } = Object.groupBy(eligible(), ({ number }) => (avoided.includes(number) ? "failed" : "others"));
   if (failed.length === 0 || others.length === 0) return undefined;

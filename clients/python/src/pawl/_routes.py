@@ -1408,19 +1408,6 @@ class WorkersRoutes:
         return self._caller.json(call)
 
 
-class StreamRoutes:
-    def __init__(self, caller: Caller) -> None:
-        self._caller = caller
-
-    def list(self) -> str:
-        """GET /api/v1/stream
-
-        Opens the WebSocket over which a busy Node.js library sends its requests. Its protocol is internal
-        """
-        call = Call("GET", "/api/v1/stream")
-        return self._caller.text(call)
-
-
 class Routes:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
@@ -1453,7 +1440,6 @@ class Routes:
         self.calendars = CalendarsRoutes(caller)
         self.backups = BackupsRoutes(caller)
         self.workers = WorkersRoutes(caller)
-        self.stream = StreamRoutes(caller)
 
     def events(self, *, after: Optional[str] = None) -> Iterator[dict[str, Any]]:
         """GET /api/v1/events
