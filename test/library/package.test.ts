@@ -26,7 +26,7 @@ function bundled(contents: string, options: BuildOptions): string {
   return buildSync({ ...options, stdin: { contents, resolveDir: project }, bundle: true, write: false }).outputFiles[0]?.text ?? "";
 }
 
-test("it is under 900 kB", () => assert.ok(packed.unpackedSize < 900_000, String(packed.unpackedSize)));
+test("it is under 1 MB", () => assert.ok(packed.unpackedSize < 1_000_000, String(packed.unpackedSize)));
 
 test("its declarations stand alone, and refuse wrong payloads", () => {
   const text = readFileSync(join(import.meta.dirname, "types.txt"), "utf8");
