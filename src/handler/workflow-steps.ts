@@ -229,11 +229,11 @@ export class WorkflowSteps extends WorkflowLink {
     });
   }
 
-  private nextTry(name: string, run: StepFunction, policy: StepPolicy): void {
+  private nextTry(name: string, run: StepFunction, policy: StepPolicy, minMs = 0): void {
     const begin = (): void => {
       if (!this.isStopped && !this.isAbandoned(name)) this.background(() => this.tryOnce(name, run, policy));
     };
-    const leftMs = (this.waits.get(stepLabel("step", name))?.dueAtMs ?? 0) - this.nowMs;
+    const leftMs = Math.max(minMs, (this.waits.get(stepLabel("step", name))?.dueAtMs ?? 0) - this.nowMs);
     if (leftMs <= 0 || !this.waits.has(stepLabel("step", name))) return begin();
     const timer = this.host.system.after(leftMs, () => {
       this.backoffs.delete(timer);
@@ -283,7 +283,7 @@ export class WorkflowSteps extends WorkflowLink {
     if (this.plain !== undefined) return void this.plain.errors.set(label, ending.error);
     const value = mask(text).slice(0, limits.errorTextMaxBytes).toWellFormed().replaceAll("\0", "");
     await this.sync({ name, kind: "retry", value, durationMs: own.durationMs, forMs, tries, isUnknown });
-    this.nextTry(name, run, policy);
+    this.nextTry(name, run, policy, tries + 1 >= retry.maxAttempts ? limits.lastTryDelayMinMs : 0);
   }
 
   private noteAwaited(label: string): void {

@@ -21,6 +21,8 @@ export const stepLimits = {
   stepPageBytes: 2_048,
   /** How long a workflow's attempt stays open if its handler may be busy outside a step. */
   workflowIdleMs: 1_000,
+  /** A step's last try waits at least this long in the attempt that failed it, so that the run can be suspended and move (H57g). */
+  lastTryDelayMinMs: 100,
   /** A handler that does nothing for this long after a stop is taken to await a stopped call. */
   workflowStuckMs: 10_000,
   /** While a step is in flight, an attempt asks for signals and children's outcomes at growing intervals. */

@@ -7,7 +7,7 @@ import { listed } from "../support/listed.ts";
 import { TOKEN, layOut, until, type RealNode } from "../support/processes.ts";
 
 const JOBS_EACH = 10;
-const retry = { attempts: 3, delay: "10ms" };
+const retry = { attempts: 3, delay: "1ms" };
 
 function jobsWith(work: () => Promise<void>) {
   const plain = defineJob("plain", { retry, run: work });
@@ -29,7 +29,8 @@ test("a broken worker makes no dead letters while the healthy one is busy", asyn
   void pawl.work(broken, { name: "broken" });
   const handles = await Promise.all(healthy.flatMap((job) => Array.from({ length: JOBS_EACH }, () => pawl.enqueue(job))));
   const allWait = async (): Promise<boolean> => {
-    const runs = await listed(client.executions, { status: "retrying" });
+    assert.deepEqual(await listed(client.deadLetters), []);
+    const runs = await listed(client.executions);
     return runs.filter((run) => /on another node: it has failed on broken/.test(JSON.stringify(run))).length === handles.length;
   };
   await until("every job waits for the healthy worker", 30_000, allWait);

@@ -37,6 +37,8 @@ from ._values import decode
 #: How long an aborted try is awaited, and how much longer Pawl waits.
 OVERRUN_SECONDS = 30.0
 SLACK_SECONDS = 3.0
+#: A step's last try waits at least this long in the attempt that failed it, so that the run can be suspended and move.
+LAST_TRY_SECONDS = 0.1
 POLL_FIRST_SECONDS = 0.05
 POLL_MAX_SECONDS = 1.0
 #: How long a handler may be behind a shared lock or queue before its run is suspended.
@@ -530,6 +532,8 @@ class WorkflowSteps(Steps):
                 if label in self._calls.stopped:
                     return
                 await self._try_once(own, run, output, blocks)
+            if (wait := self._waits.get(label)) and wait.get("tries", 0) + 1 >= policy.retry["max_attempts"]:
+                wait["due_at"] = max(wait["due_at"], time.monotonic() + LAST_TRY_SECONDS)
 
     async def _try_once(self, own: _Try, run: Callable[..., Any], output: Any, blocks: bool) -> None:
         self._renew_deadline()
