@@ -208,7 +208,9 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
   const home = nodes[0] as RealNode;
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, timezoneId: eveningZone() });
   const scene = { page: new BrowserPage(await context.newPage(), home.api), nodes, client, home };
-  await scene.page.open(`/#code=${(await client.signInCode()).code}`);
+  // A code works only on the node that made it.
+  const { code } = await createClient({ server: home.api, token: TOKEN }).signInCode();
+  await scene.page.open(`/#code=${code}`);
   await t.test("sums up last night", () => lastNight(scene));
   await t.test("both pages agree on when a job started failing", () => oneSince(scene));
   await t.test("counts a chain in the forecast, and names what makes a minute busy", () => forecast(scene));

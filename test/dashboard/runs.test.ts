@@ -98,7 +98,8 @@ async function explainWait(page: BrowserPage, client: Client): Promise<void> {
   await page.open("/jobs/train");
   await page.sees(/[Nn]o node .{0,30}gpu/);
   assert.match((await client.jobs.why("train")).next_step, /pawl node ls/);
-  assert.deepEqual(await client.jobs.occurrences("train", { limit: 100 }), []);
+  const times = await client.jobs.occurrences("train", { limit: 100 });
+  assert.deepEqual(new Set(times.map(({ status }) => status)), new Set(["scheduled"]), "no time is skipped or missed while it waits");
 }
 
 async function backfill(page: BrowserPage, client: Client): Promise<void> {

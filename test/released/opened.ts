@@ -59,12 +59,21 @@ export async function openLater(
   await node.ask({ method: "POST", path: "/api/v1/cluster/clock/confirm" });
   await until("all due times since then are accounted for", SETTLED_MAX_MS, async () => {
     const jobs = await fetchRows(node, "/api/v1/jobs?limit=1000");
-    return jobs.every(({ next_run: next }) => next === null || Date.parse(String(next)) > laterMs);
+    const due = jobs.filter(({ next_run: next }) => next !== null && Date.parse(String(next)) <= laterMs);
+    for (const job of due) if ((job["waiting_for"] as Row | undefined)?.["reason"] === "placement") await offerWorker(node, job);
+    return due.length === 0;
   });
   const seen = await takeSnapshot(node);
   // Compare only UTC schedules, because a future change to time zone rules could move the others.
   const inUtc = Object.entries(seen.jobs).filter(([, { schedule }]) => ((schedule as Row | null)?.["timezone"] ?? "UTC") === "UTC");
   return { seen, next: Object.fromEntries(inUtc.map(([id, job]) => [id, job["next_run"]])) };
+}
+
+/** A job stays due while no node can run it. */
+async function offerWorker(node: DatedNode, { job_type: type, placement }: Row): Promise<void> {
+  const { tags } = placement as { tags: string[] };
+  const body = { instance: "years-later", types: [type], tags, slots: 100, wait: "PT0S" };
+  await node.ask({ method: "POST", path: `/api/v1/workers/${[type, ...tags].join("-")}/take`, body });
 }
 
 export type Recovered = { readonly told: Readonly<Record<string, unknown>>; readonly seen: ApiSnapshot; readonly lasting: ApiSnapshot };

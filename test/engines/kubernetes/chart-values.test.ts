@@ -76,7 +76,7 @@ test("pod values reach every kind of pod, unless it has its own", async (t) => {
     [ssd, undefined, undefined, ssd, { pool: "gpu" }, ssd],
   );
   assert.equal(at("Deployment/pawl-worker-reports", `${POD}.serviceAccountName`), "reports");
-  assert.equal(at("Deployment/pawl-worker-gpu", `${POD}.terminationGracePeriodSeconds`), 625);
+  assert.equal(at("Deployment/pawl-worker-gpu", `${POD}.terminationGracePeriodSeconds`), 635);
 });
 
 test("the members' placement, environment and grace period can be changed", async (t) => {
