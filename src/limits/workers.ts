@@ -26,10 +26,8 @@ export const workerLimits = {
    * A client that sends changes back to back is expected to send its next change within this long of a response. The leader can hold back
    * run results and commit notifications until then, so that they travel with that change's log entry.
    */
-  callerReturnMs: 4,
-  /**
-   * `callerReturnMs` is doubled after a log entry with at least this many bytes of changes, because clients take longer to prepare a batch.
-   */
+  callerReturnMs: 10,
+  /** A batch of more than this many bytes goes to the core thread at once, without waiting for other changes. */
   callerBatchBytes: 8_192,
   /** For this long after a caller begins to wait for a result, the leader holds none back. */
   resultAwaitedMs: 50,

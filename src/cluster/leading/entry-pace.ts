@@ -47,9 +47,7 @@ export class EntryPace {
   }
 
   applied(nowMs: number, { changeBytes }: EntryFacts): void {
-    // Wait longer for a caller that sent a batch of jobs. Responding to a batch and preparing the next one both take extra time.
-    const returnMs = changeBytes < limits.callerBatchBytes ? limits.callerReturnMs : 2 * limits.callerReturnMs;
-    if (changeBytes > 0) this.callerExpectedUntilMs = nowMs + returnMs;
+    if (changeBytes > 0) this.callerExpectedUntilMs = nowMs + limits.callerReturnMs;
   }
 
   resultAwaited(nowMs: number): void {
