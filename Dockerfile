@@ -1,6 +1,6 @@
 # Builds Pawl's image from this repository: docker build -t pawl .
 # `npm run docs` generates this file from src/cli/install/docker.ts.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /pawl
 COPY . .
 RUN npm run build:binary

@@ -21,7 +21,6 @@ import {
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
-import { inject } from "postject";
 import { nativeParts } from "./native-parts.mjs";
 
 // Only Linux is supported. On macOS, the executable would need a separate segment for the embedded files, and a new signature.
@@ -29,10 +28,6 @@ if (process.platform !== "linux") {
   process.stderr.write("pawl: the single executable can only be built on Linux. To use Pawl here, run `npm install --global ./bin`.\n");
   process.exit(1);
 }
-
-// postject warns that it can't name the note sections. Node.js finds its note through the program headers, and needs no names.
-const { warn } = console;
-console.warn = (...words) => (String(words[0]).includes("string offset for section name '.note") ? undefined : warn(...words));
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const at = (...parts) => join(root, ...parts);
@@ -51,7 +46,7 @@ const work = mkdtempSync(`${target}-`);
 
 /** Must match the list in src/base/packed.ts. */
 const parts = ["cli/main", "core", "api/access/passwordthread", "worker/remote/thread", "worker/remote/guardian"];
-const common = { platform: "node", target: "node24", minify: true, charset: "ascii", legalComments: "none", logLevel: "warning" };
+const common = { platform: "node", target: "node26", minify: true, charset: "ascii", legalComments: "none", logLevel: "warning" };
 
 /** Native addons, each with the resolver that picks the package's prebuilt binary. */
 const addons = { "classic-level.node": ["node-gyp-build", "classic-level"] };
@@ -149,14 +144,12 @@ function filesIn(folder) {
   return Object.fromEntries(names.filter((name) => statSync(at(name)).isFile()).map((name) => [name, at(name)]));
 }
 
-async function makeExecutable(file, assets) {
+function makeExecutable(file, assets) {
   const config = join(work, "config.json");
-  const output = join(work, "blob");
   const { flags: execArgv } = JSON.parse(readFileSync(at("bin", "process.json"), "utf8"));
-  writeFileSync(config, JSON.stringify({ main: assets["boot.js"], output, disableExperimentalSEAWarning: true, execArgv, assets }));
-  execFileSync(node, ["--experimental-sea-config", config], { stdio: ["ignore", "ignore", "inherit"] });
-  copyFileSync(bare, file);
-  await inject(file, "NODE_SEA_BLOB", readFileSync(output), { sentinelFuse: "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2" });
+  const settings = { main: assets["boot.js"], executable: bare, output: file, disableExperimentalSEAWarning: true, execArgv, assets };
+  writeFileSync(config, JSON.stringify(settings));
+  execFileSync(node, ["--build-sea", config], { stdio: ["ignore", "ignore", "inherit"] });
 }
 
 /** Removes debug symbols, which make up a sixth of the Node binary. */
@@ -203,13 +196,13 @@ if (existsSync(forkHandler)) assets["children.node"] = forkHandler;
 const noted = join(work, "compiled");
 mkdirSync(noted);
 const first = join(work, "pawl");
-await makeExecutable(first, { ...assets, ...(await bootOf(noting(noted))) });
+makeExecutable(first, { ...assets, ...(await bootOf(noting(noted))) });
 execFileSync(first, ["--help"], { stdio: "ignore" });
 await runNode(first);
 for (const name of readdirSync(noted)) assets[`${name}.compiled`] = join(noted, name);
 if (!existsSync(join(noted, "core.js"))) throw new Error("V8 noted nothing of what it compiled");
 const made = join(work, "made");
-await makeExecutable(made, { ...assets, ...(await bootOf("() => undefined")) });
+makeExecutable(made, { ...assets, ...(await bootOf("() => undefined")) });
 // Copy the file, as an installer would. The original was written in one piece, which makes the kernel map it into memory in smaller chunks.
 // An idle node would then use 50% more CPU time. Afterwards, rename the copy into place, so that an executable that is still running isn't
 // overwritten.

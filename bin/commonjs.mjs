@@ -25,7 +25,7 @@ await build({
   bundle: true,
   platform: "node",
   format: "cjs",
-  target: "node22",
+  target: "node26",
   // TypeBox has no CommonJS build of its own.
   external: Object.keys(dependencies).filter((name) => name !== "typebox"),
   supported: { "dynamic-import": false },

@@ -1,4 +1,4 @@
-// Builds the dashboard's static files into a folder: `node bin/dashboard.mjs FOLDER`. Runs on Node 18 or later. Assets have a hash in their
+// Builds the dashboard's static files into a folder: `node bin/dashboard.mjs FOLDER`. Assets have a hash in their
 // names, so browsers can cache everything except index.html forever.
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -41,7 +41,7 @@ const define = { "process.env.WS_NO_BUFFER_UTIL": "true", "process.env.WS_NO_UTF
 async function bundle(entries, format, extension) {
   // oxfmt-ignore
   const { outputFiles, metafile } = await build({
-    absWorkingDir: join(root, "src", "library"), entryPoints: entries, platform: "node", format, target: "node20",
+    absWorkingDir: join(root, "src", "library"), entryPoints: entries, platform: "node", format, target: "node26",
     splitting: format === "esm", outdir: ".", chunkNames: "shared", outExtension: { ".js": extension },
     bundle: true, packages: "external", minifyWhitespace: true, write: false, metafile: true, logLevel: "warning",
     plugins: [webSocketClient], define,
@@ -82,7 +82,7 @@ const manifest = {
   description: "Typed background jobs, schedules and workers for Pawl, without dependencies.",
   license,
   type: "commonjs",
-  engines: { node: ">=20" },
+  engines: { node: ">=26" },
   main: "./index.js",
   types: "./index.d.ts",
   exports: {

@@ -1,5 +1,4 @@
 // Makes a clone ready to run: installs the locked packages and compiles src, each only when it is out of date.
-// Runs on any Node from 18 on, before anything is installed; bin/run.mjs and bin/pawl then use the pinned Node.
 // npm runs it as its `prepare` too: after it has installed the packages of a clone, and before it makes a package of one.
 import { createHash } from "node:crypto";
 import { spawnSync } from "node:child_process";

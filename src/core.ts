@@ -88,7 +88,7 @@ const busy = new BusyTime(realSystem);
 
 async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): Promise<void> {
   const post = (message: CoreToFace): void =>
-    port.postMessage(message, message.kind === "changed" ? buffersToMove(message.replies) : undefined);
+    port.postMessage(message, message.kind === "changed" ? buffersToMove(message.replies) : []);
   const log =
     (level: "info" | "warn") =>
     (fields: object, message: string): void =>

@@ -17,8 +17,8 @@ export function packReplies(replies: readonly CallReply[]): PackedReplies {
 }
 
 /** Moving a small buffer to another thread costs more than copying it. */
-export function buffersToMove(packed: PackedReplies): ArrayBuffer[] | undefined {
-  return packed !== undefined && packed.bytes.length >= MOVED_MIN_BYTES ? [packed.bytes.buffer] : undefined;
+export function buffersToMove(packed: PackedReplies): ArrayBuffer[] {
+  return packed !== undefined && packed.bytes.length >= MOVED_MIN_BYTES ? [packed.bytes.buffer] : [];
 }
 
 export function unpackReplies(packed: PackedReplies): CallReply[] {

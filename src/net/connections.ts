@@ -157,9 +157,8 @@ export class Connections {
 }
 
 /**
- * Sets the server's upgrade callback. Some Node versions, such as 22.21.0, don't set one on HTTP/2 servers that also accept HTTP/1.1.
- * Without it, anyone could crash the process with an `Upgrade` request. The callback accepts only WebSocket upgrades, because some clients
- * offer an h2c upgrade on every request and expect an ordinary response.
+ * Accepts only WebSocket upgrades, because some clients offer an h2c upgrade on every request and expect an ordinary response. It is set on
+ * the server itself, because an HTTP/2 server that also accepts HTTP/1.1 has no such option.
  */
 export function decideUpgrades(server: { listenerCount(event: "upgrade"): number }): void {
   const shouldUpgradeCallback = ({ headers }: { readonly headers: { readonly upgrade?: string } }): boolean =>

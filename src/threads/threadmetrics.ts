@@ -65,10 +65,9 @@ export class ThreadMetrics {
   text(): string {
     const { thread } = this;
     const { heapUsed, heapTotal, external, arrayBuffers } = memoryUsage();
-    // Node 22 does not tell it.
-    const used = process.threadCpuUsage?.();
+    const used = process.threadCpuUsage();
     const out = new Exposition();
-    if (used) out.counter(`pawl_${thread}_cpu_seconds_total`, `CPU time of the ${thread} thread.`, (used.user + used.system) / 1e6);
+    out.counter(`pawl_${thread}_cpu_seconds_total`, `CPU time of the ${thread} thread.`, (used.user + used.system) / 1e6);
     return out
       .gauge(`pawl_${thread}_heap_used_bytes`, `JavaScript heap in use by the ${thread} thread.`, heapUsed)
       .gauge(`pawl_${thread}_heap_bytes`, `JavaScript heap size of the ${thread} thread.`, heapTotal)

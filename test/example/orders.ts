@@ -84,7 +84,7 @@ function checkLedger(t: TestContext, { effects }: Ledger, statuses: Map<string, 
 export async function surviveTrouble(t: TestContext, workspace: Workspace, { nodes, client }: RealCluster): Promise<void> {
   const ledger = new Ledger();
   const own = { PAWL_SERVER: nodes.map(({ api }) => api).join(), PAWL_TOKEN_FILE: "shop.token", COOLING_OFF: "1s", PORT: "0" };
-  const env = { ...workspace.oldestNode, ...own, SERVICES_URL: await ledger.listen(t) };
+  const env = { ...own, SERVICES_URL: await ledger.listen(t) };
   const web = workspace.start("node dist/web.mjs", env);
   const url = await until("the web server prints its address", WITHIN_MS, () => web.output.trim() || undefined);
   const startWorker = (): StartedCommand => workspace.start("node dist/worker.mjs", env);

@@ -1,4 +1,4 @@
-// Installs the example application from packed tarballs, using the manual's commands. Its bundles then run on Node.js 20 against three real
+// Installs the example application from packed tarballs, using the manual's commands. Its bundles then run against three real
 // nodes, whose leader is killed. This needs the npm registry.
 
 import assert from "node:assert/strict";
@@ -11,7 +11,7 @@ import { blocksOf, codePieces, pageAt } from "../docs/pages.ts";
 import { TOKEN, layOut, until, type RealCluster } from "../support/processes.ts";
 import { surviveTrouble } from "./orders.ts";
 import { ANSWERED_EARLY, RETRY_AFTER_S, ShopServices } from "./services.ts";
-import { EXAMPLE, OLDEST_NODE, Workspace } from "./workspace.ts";
+import { EXAMPLE, Workspace } from "./workspace.ts";
 
 const WITHIN_MS = 30_000;
 const TEN_MINUTES_MS = 600_000;
@@ -148,7 +148,7 @@ async function surviveFailover(t: TestContext, workspace: Workspace, { nodes, cl
     });
   const services = new ShopServices();
   const servers = [...new Set([await leader(), ...nodes])].map(({ api }) => api).join(",");
-  const env = { ...workspace.oldestNode, PAWL_SERVER: servers, PAWL_TOKEN_FILE: "shop.token", SERVICES_URL: await services.listen(t) };
+  const env = { PAWL_SERVER: servers, PAWL_TOKEN_FILE: "shop.token", SERVICES_URL: await services.listen(t) };
   // The bundles must work without any installed package.
   renameSync(join(workspace.project, "node_modules"), join(workspace.project, "hidden"));
   const web = workspace.start("node dist/web.mjs", { ...env, PORT: "0" });
@@ -192,12 +192,10 @@ test("the example application", async (t) => {
   const cluster = await layOut(t, ["a", "b", "c"]);
   copyManual(workspace);
   for (const node of cluster.nodes) node.start();
-  await workspace.run({ line: "npm install --prefix ../runtime" });
-  await workspace.run({ line: "node --version", printed: `v${OLDEST_NODE}` }, workspace.oldestNode);
   for (const node of cluster.nodes) await node.ready();
 
-  await t.test("the commands of the Node.js page and the first workflow work on Node.js 20", async () => {
-    const env = { ...workspace.oldestNode, PAWL_SERVER: cluster.nodes.map(({ api }) => api).join(","), PAWL_TOKEN: TOKEN };
+  await t.test("the commands of the Node.js page and the first workflow work", async () => {
+    const env = { PAWL_SERVER: cluster.nodes.map(({ api }) => api).join(","), PAWL_TOKEN: TOKEN };
     for (const command of commandsOf(pageAt("docs/node.md"))) await workspace.run(command, env);
     await workspace.run({ line: "node order.mjs", printed: first("docs/steps.md", "text") }, env);
   });

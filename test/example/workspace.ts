@@ -9,7 +9,6 @@ import type { TestContext } from "node:test";
 import { matchesOutput, type ShownCommand } from "../docs/console.ts";
 import { root, temporaryFolder } from "../support/processes.ts";
 
-export const OLDEST_NODE = "20.20.2";
 export const EXAMPLE = "docs/examples/shop";
 
 type Env = Readonly<Record<string, string>>;
@@ -17,8 +16,6 @@ export type StartedCommand = { readonly child: ChildProcess; readonly closed: Pr
 
 export class Workspace {
   readonly project: string;
-  /** Puts Node.js 20 on the PATH, instead of the version that runs the tests. */
-  readonly oldestNode: Env;
   private readonly started: StartedCommand[] = [];
 
   constructor(t: TestContext, example: string = EXAMPLE) {
@@ -27,10 +24,8 @@ export class Workspace {
       await Promise.all(this.started.map(({ closed }) => closed));
     });
     this.project = join(folder, basename(example));
-    this.oldestNode = pathWith(join(folder, "runtime/node_modules/node/bin"));
     cpSync(join(root, example), this.project, { recursive: true });
     symlinkSync(root, join(folder, "pawl"));
-    this.write("../runtime/package.json", JSON.stringify({ dependencies: { node: OLDEST_NODE }, allowScripts: { node: true } }));
   }
 
   write(path: string, text: string): void {
@@ -43,7 +38,7 @@ export class Workspace {
     const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => isInherited(name)));
     const env = {
       ...inherited,
-      ...pathWith(dirname(process.execPath)),
+      PATH: [dirname(process.execPath), join(root, "bin"), process.env["PATH"]].join(delimiter),
       npm_config_audit: "false",
       npm_config_prefer_offline: "true",
       ...own,
@@ -61,8 +56,4 @@ export class Workspace {
     const [code] = await command.closed;
     assert.ok(code === 0 && matchesOutput(command.output, printed), `$ ${line}\nexited with ${String(code)}:\n${command.output}`);
   }
-}
-
-function pathWith(nodeFolder: string): Env {
-  return { PATH: [nodeFolder, join(root, "bin"), process.env["PATH"]].join(delimiter) };
 }

@@ -8,7 +8,7 @@ await build({
   outExtension: { ".js": ".mjs" },
   bundle: true,
   platform: "node",
-  target: "node20",
+  target: "node26",
   format: "esm",
   // Fastify and OpenTelemetry are CommonJS, so they need `require`. pawl-jobs doesn't.
   banner: { js: 'const require = (await import("node:module")).createRequire(import.meta.url);' },

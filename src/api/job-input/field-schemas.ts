@@ -7,9 +7,7 @@ import { inputFields, shownFields, type ChangeableFields, type Field, type NewFi
 import { limits } from "../../limits.ts";
 import { closed, text } from "../../protocol/schema-parts.ts";
 
-type Shapes<T> = {
-  [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]>;
-};
+type Shapes<T> = { [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]> };
 
 export const LABEL_KEY_CHARS = `[A-Za-z0-9._/-]{1,${limits.labelKeyMaxChars}}`;
 const tag = Type.String({ minLength: 1, maxLength: limits.tagMaxChars });
