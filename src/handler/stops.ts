@@ -45,6 +45,7 @@ export class HandlerStop implements SignalSource {
 
 /** `AbortSignal.any` adds no listener. Node.js notes the signals that it derives under a symbol. */
 function isListenedTo(signal: AbortSignal): boolean {
-  const isSource = Object.getOwnPropertySymbols(signal).some(({ description = "" }) => /depend[ae]nt/i.test(description));
+  const derived = Object.getOwnPropertySymbols(signal).find(({ description = "" }) => /depend[ae]nt/i.test(description));
+  const isSource = derived !== undefined && Reflect.get(signal, derived) !== undefined;
   return isSource || getEventListeners(signal, "abort").length > 0;
 }

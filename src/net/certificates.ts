@@ -43,7 +43,9 @@ export async function makeCertificates(
   options: CertificateOptions,
 ): Promise<{ ca: Certificate; nodes: Record<string, Certificate> }> {
   checkNames(clusterName, members);
-  const x509 = await import("@peculiar/x509"); // loaded only here: no node needs it to run
+  // Loaded only here: no node needs them to run. The library needs the polyfill.
+  await import("reflect-metadata");
+  const x509 = await import("@peculiar/x509");
   const make = maker(x509, options);
   const sign = x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign;
   const forAuthority = [new x509.BasicConstraintsExtension(true, 0, true), new x509.KeyUsagesExtension(sign, true)];

@@ -84,7 +84,7 @@ export class Acceptor {
     server.on("unknownProtocol", (socket: Socket) => socket.destroy());
     server.on("sessionError", () => undefined); // the session's own handler has it
     server.on("session", (session) => this.open(session));
-    server.on("stream", (stream, headers) => this.ask(stream, headers));
+    server.on("stream", (stream, headers) => this.ask(stream as ServerHttp2Stream, headers));
   }
 
   /** Rejects with PawlError("config") when the address cannot be used. */

@@ -50,21 +50,23 @@ async function withPassword({ api }: Face, name: string): Promise<string> {
 
 const noop = { job_type: "noop", schedule: { every: "PT1H" } };
 
-test("a token has a fixed format and a checksum, so an altered one is invalid", () => {
+test("a token has a fixed format and a checksum, so an altered one is invalid", async () => {
   const { id, token } = newToken();
   assert.match(token, /^pawl_t_[0-9A-Za-z]{12}_[0-9A-Za-z]{49}$/);
   assert.equal(parseTokenId(token), id);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: token.length - 1 }), fc.constantFrom(..."09AZaz_ .é\n"), (at, other) => {
       const changed = token.slice(0, at) + other + token.slice(at + 1);
       assert.equal(parseTokenId(changed), changed === token ? id : undefined);
     }),
   );
-  fc.assert(fc.property(fc.nat({ max: token.length - 1 }), (length) => assert.equal(parseTokenId(token.slice(0, length)), undefined)));
-  fc.assert(fc.property(fc.string(), (text) => assert.equal(parseTokenId(`pawl_t_${text}`), undefined)));
+  await fc.assert(
+    fc.property(fc.nat({ max: token.length - 1 }), (length) => assert.equal(parseTokenId(token.slice(0, length)), undefined)),
+  );
+  await fc.assert(fc.property(fc.string(), (text) => assert.equal(parseTokenId(`pawl_t_${text}`), undefined)));
 });
 
-test("a login is signed, and is invalid if altered or of the other kind", () => {
+test("a login is signed, and is invalid if altered or of the other kind", async () => {
   const logins = new Logins(new Signers(() => [TOKEN]), { wallMs: () => NOW_MS });
   const user = { number: 7, index: 1, kind: "user", name: "anna", grants: [], madeAtMs: 0, madeBy: "admin" } as const;
   const { text, expiresAtMs } = logins.begin("terminal", user);
@@ -72,7 +74,7 @@ test("a login is signed, and is invalid if altered or of the other kind", () => 
   assert.equal(logins.read("terminal", text)?.number, 7);
   assert.equal(logins.read("browser", text.slice("pawl_s_".length)), undefined);
   assert.equal(logins.read("terminal", logins.begin("browser", user).text), undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: text.length - 1 }), fc.constantFrom(..."09AZaz-_."), (at, other) => {
       const changed = text.slice(0, at) + other + text.slice(at + 1);
       assert.equal(logins.read("terminal", changed) === undefined, changed !== text, changed);

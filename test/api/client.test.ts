@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import { connect } from "node:http2";
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { embeddedTransport } from "../../src/api/embedded.ts";
 import { createApi } from "../../src/api/server.ts";
@@ -271,18 +271,15 @@ test("an embedded program uses the same client without a socket", async () => {
 });
 
 test("with TLS both HTTP/1.1 and HTTP/2 are served, and closing does not wait for idle sessions", async () => {
-  const pair = await generate([{ name: "commonName", value: "127.0.0.1" }], {
-    keySize: 2048, extensions: [{ name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] }],
-  });
-  const tls = { key: pair.private, cert: pair.cert };
+  const tls = await testCertificate("127.0.0.1", ["127.0.0.1"]);
   const listen = { host: "127.0.0.1", port: 0 };
   const api = await createApi({ backend: new FakeBackend(), token: TOKEN, listen, tls, system: new TestSystem(), logger: false });
   const secure = await api.listen();
-  const trusting = createClient({ server: secure, token: TOKEN, ca: pair.cert });
+  const trusting = createClient({ server: secure, token: TOKEN, ca: tls.cert });
   assert.equal((await trusting.cluster.status()).cluster_id, fakeCluster.clusterId);
   const doubting = createClient({ server: secure, token: TOKEN, system: Object.assign(new TestSystem(), { after: soonInstead }) });
   await assert.rejects(doubting.jobs.submit(job), refusal("unavailable", "rejected"));
-  const session = connect(secure, { ca: pair.cert });
+  const session = connect(secure, { ca: tls.cert });
   const status = await new Promise((resolve) => {
     const request = session.request({ ":path": "/api/v1/cluster", authorization: `Bearer ${TOKEN}` });
     request.once("response", (headers) => resolve(headers[":status"]));

@@ -13,12 +13,12 @@ const ordered = (items: readonly Item[]): string[] =>
     ({ after }) => after,
   ).map(({ id }) => id);
 
-test("every job is included, and comes after its dependencies", () => {
+test("every job is included, and comes after its dependencies", async () => {
   const graph = fc.array(fc.array(fc.nat(30), { maxLength: 4 }), { maxLength: 30 }).chain((lists) => {
     const items = lists.map((list, at) => ({ id: `${at}`, after: list.filter((other) => other < at).map(String) }));
     return fc.shuffledSubarray(items, { minLength: items.length });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(graph, (items) => {
       const positions = new Map(ordered(items).map((id, at) => [id, at]));
       assert.equal(positions.size, items.length);

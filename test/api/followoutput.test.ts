@@ -15,11 +15,11 @@ const execution: ExecutionView = {
   executionId: "c-1", jobId: "a", jobType: "shell", kind: "scheduled", scheduledAtMs: NOW_MS, status: "running", attempt: 1, nodeId: "n2",
 };
 
-test("successive polls return exactly what was written, except for dropped output", () => {
+test("successive polls return exactly what was written, except for dropped output", async () => {
   const written = (...chars: string[]) => fc.array(fc.string({ maxLength: 60, unit: fc.constantFrom(...chars) }), { maxLength: 12 });
   const whole = fc.record({ texts: written("a", "\n", "é", "€", "😀"), keptBytes: fc.constant(100_000) });
   const cut = fc.record({ texts: written("a", "b", "c", "\n"), keptBytes: fc.constantFrom(16, 64, 200) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(whole, cut), ({ texts, keptBytes }) => {
       const store = new OutputStore(1_000_000, keptBytes);
       const sink = store.open("c-1", 1);

@@ -35,9 +35,9 @@ const mixed = fc.tuple(shortLines, longLines, shortLines).map((lists) => lists.f
 const lines = fc.oneof(shortLines, mixed);
 const pieces = fc.array(fc.integer({ min: 1, max: 300_000 }), { maxLength: 20 }).map((list) => [...list, 65_536]);
 
-test("a chunk ends where its lines and their numbers say, and within its bounds", () => {
+test("a chunk ends where its lines and their numbers say, and within its bounds", async () => {
   const start = fc.constantFrom(0, 1, 511, 512, 100_000);
-  fc.assert(fc.property(lines, pieces, start, fc.boolean(), (list, sent, cursor, endsWithNewline) => {
+  await fc.assert(fc.property(lines, pieces, start, fc.boolean(), (list, sent, cursor, endsWithNewline) => {
     const text = list.map((line) => `${line}\n`).join("");
     const chunks = cut(endsWithNewline || list.at(-1) === "" ? text : text.slice(0, -1), cursor, sent);
     assert.deepEqual(chunks, cut(text, cursor, [text.length + 1]), "as if it had come at once");
@@ -56,8 +56,8 @@ test("a chunk ends where its lines and their numbers say, and within its bounds"
   }), { numRuns: 50 });
 });
 
-test("a list that goes on behind any of its chunks is cut as before", () => {
-  fc.assert(fc.property(lines, pieces, (list, sent) => {
+test("a list that goes on behind any of its chunks is cut as before", async () => {
+  await fc.assert(fc.property(lines, pieces, (list, sent) => {
     const chunks = cut(list.map((line) => `${line}\n`).join(""), 0, sent);
     for (let at = 0; at < chunks.length; at++) {
       const rest = chunks.slice(at).map((chunk) => `${chunk.text}\n`).join("");

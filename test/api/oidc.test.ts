@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { connect, type AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { pino } from "pino";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { createApi, type Api } from "../../src/api/server.ts";
 import type { CompanySettings } from "../../src/base/oidc.ts";
 import { limits } from "../../src/limits.ts";
@@ -393,8 +393,7 @@ test("OIDC users leave room for tokens and mappings", async (t) => {
 });
 
 test("a provider with a private CA is reached through a proxy", async (t) => {
-  const extensions = [{ name: "subjectAltName" as const, altNames: [{ type: 7 as const, ip: "127.0.0.1" }] }];
-  const { private: key, cert } = await generate([{ name: "commonName", value: "provider" }], { extensions });
+  const { key, cert } = await testCertificate("provider", ["127.0.0.1"]);
   const at = await site(t, { key, cert });
   assertRejected(await at.begin(), 503, /set login.ca_file/);
   const logins: unknown[] = [];

@@ -27,7 +27,7 @@ async function submit(api: Api, body: unknown): Promise<unknown> {
 test("resubmitting a GET response creates the same job, alone or in a batch", async () => {
   const { api, backend } = await face();
   await fc.assert(
-    fc.asyncProperty(fc.oneof(newJobs, newFollowers), async (definition) => {
+    fc.property(fc.oneof(newJobs, newFollowers), async (definition) => {
       backend.jobs.clear();
       const response = await submit(api, { ...definition, job_id: "a" });
       backend.jobs.clear();

@@ -94,7 +94,7 @@ test("a body with thousands of wrong fields gets a capped list of errors", async
   assert.match(problem.detail, /; and more$/);
 });
 
-test("exactly the invalid values get a specific error", () => {
+test("exactly the invalid values get a specific error", async () => {
   const name = fc.constantFrom(
     "job_type",
     "job_id",
@@ -121,7 +121,7 @@ test("exactly the invalid values get a specific error", () => {
     ),
   }));
   for (const schema of [newJob, jobChange, preview, newMember, jobsQuery]) {
-    fc.assert(
+    await fc.assert(
       fc.property(value, (each) => {
         const [first] = mismatches(schema, each, "it");
         assert.equal(first?.detail.includes("openapi.json"), Value.Check(schema, each), first?.detail);

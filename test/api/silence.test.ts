@@ -224,7 +224,7 @@ test("an aborted request ends a handshake that hangs", async (t) => {
   const [socket] = (await once(listener, "connection")) as [Socket];
   socket.on("error", () => undefined).resume();
   stop.abort();
-  await assert.rejects(sending, /the request was aborted/);
+  await Promise.all([assert.rejects(sending, /aborted/), once(socket, "close")]);
 });
 
 const copiesIn = ({ calls }: Network): string[] => calls.map(({ headers }) => headers["pawl-call"]?.split(".")[1] ?? "");

@@ -111,7 +111,7 @@ test("an invalid update is rejected with the field", async () => {
   assert.equal(backend.changes.length, 1);
 });
 
-test("a complete object replaces the job's current value (M1)", () => {
+test("a complete object replaces the job's current value (M1)", async () => {
   const retries = fc.record({
     max_attempts: fc.integer({ min: 1, max: 9 }),
     backoff: fc.constantFrom("fixed" as const, "exponential" as const),
@@ -134,7 +134,7 @@ test("a complete object replaces the job's current value (M1)", () => {
     misfire: fc.record({ policy: fc.constant("skip" as const), within: fc.constant("PT1S"), max: fc.nat(9) }),
     placement: fc.record({ tags: fc.array(fc.constantFrom("a", "b")), mode: fc.constantFrom("any" as const, "all" as const) }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(whole, whole, (change, present) => {
       assert.deepEqual([isCompletePatch(change), mergedChange(change, present)], [true, structuredClone(change)]);
     }),

@@ -41,8 +41,8 @@ const durations = fc.oneof(
 const turns = fc.constant("turn" as const);
 const steps = fc.array(fc.oneof({ weight: 9, arbitrary: durations }, { weight: 1, arbitrary: turns }), { maxLength: 300, size: "max" });
 
-test("each duration is in the bucket of the lowest bound that is not below it; sums and quantiles are those of a model", () => {
-  fc.assert(
+test("each duration is in the bucket of the lowest bound that is not below it; sums and quantiles are those of a model", async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const histogram = new Histogram(1, 10);
       const model = new Model();

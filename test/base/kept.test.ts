@@ -12,7 +12,7 @@ const steps = fc.array(
   { minLength: 50, maxLength: 300 },
 );
 
-test("beside a map that forgets nothing: every answer is right, the weight is bounded, and the last half is there", () => {
+test("beside a map that forgets nothing: every answer is right, the weight is bounded, and the last half is there", async () => {
   const property = fc.property(steps, (list) => {
     const max = 40;
     const kept = new Kept<number, { readonly weight: number; readonly id: number }>(max, ({ weight }) => weight);
@@ -33,7 +33,7 @@ test("beside a map that forgets nothing: every answer is right, the weight is bo
     for (const key of all.keys()) sum += kept.get(key)?.weight ?? 0;
     assert.ok(sum <= max, `${sum}`);
   });
-  fc.assert(property, { numRuns: 200, verbose: 1 });
+  await fc.assert(property, { numRuns: 200, verbose: 1 });
 });
 
 test("what is asked for again and again stays, and what is too heavy is not taken", () => {

@@ -8,16 +8,12 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { openRelease } from "../../src/cli/kubernetes/release.ts";
 import { temporaryFolder } from "../support/processes.ts";
 
 test("a release's objects are read and applied as the service account, and a proxy's 404 doesn't mean that one is missing", async (t) => {
-  const { cert, private: key } = await generate([{ name: "commonName", value: "kubernetes" }], {
-    keyType: "ec",
-    algorithm: "sha256",
-    extensions: [{ name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] }],
-  });
+  const { cert, key } = await testCertificate("kubernetes", ["127.0.0.1"]);
   const server = createServer({ cert, key }, (request, response) => {
     const { method, url = "", headers } = request;
     const [, status, sender] = /(\d+)-from-(\w+)/.exec(url) ?? [];

@@ -311,8 +311,8 @@ test("what only cron can say is named where an interval is typed", () => {
   }
 });
 
-test("durations as people read them: exactly, so that they can be typed back, or as closely as it matters", () => {
-  fc.assert(fc.property(fc.nat(1_000_000_000), (ms) => assert.equal(typedDuration(durationText(ms), "--in"), ms)));
+test("durations as people read them: exactly, so that they can be typed back, or as closely as it matters", async () => {
+  await fc.assert(fc.property(fc.nat(1_000_000_000), (ms) => assert.equal(typedDuration(durationText(ms), "--in"), ms)));
   const rough = [4.4, -12, 999.6, 2_345, 59_999, 123_456, 7_205_000, 10_980_000, 219_914_216_158, 0].map(roughDuration);
   assert.deepEqual(rough, ["4 ms", "-12 ms", "1 s", "2.3 s", "59.9 s", "2 min 3 s", "2 h", "3 h 3 min", "2545 d 7 h", "0 ms"]);
 });

@@ -29,11 +29,11 @@ test("plain scalars mean the same to both readers", () => {
   assert.ok(accepted.length > scalars.length, `only ${accepted.length} were read`);
 });
 
-test("lists, documents and comments give the same entries on the same lines", () => {
+test("lists, documents and comments give the same entries on the same lines", async () => {
   const list = "# one\n- job_type: a # two\n\n- job_type: b\n  payload: [{x: 1}, [2]]\n";
   assert.ok(compare(list + "---\njob_type: c\npayload: >\n  folded\n  text\n"));
   const jobs = fc.array(fc.record({ job_type: fc.constant("noop"), payload: fc.jsonValue() }, { noNullPrototype: true }), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(jobs, (drawn) => void compare(stringify(drawn))),
     { numRuns: sized(30, 500) },
   );

@@ -78,9 +78,9 @@ test("a shortened time can be pasted into an option, and a path is never broken"
   assert.ok(fitted(["SIZE", "LOCATION"], [["1 MiB", path]], 60).some((line) => line.includes(path)));
 });
 
-test("wrapping loses no text, also of wide characters", () => {
+test("wrapping loses no text, also of wide characters", async () => {
   const anyWord = fc.string({ unit: fc.constantFrom("a", "{", "é", "e\u0301", "注", "📷"), maxLength: 60 }).map((word) => `{${word}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyWord, { minLength: 1 }), fc.integer({ min: 20, max: 120 }), (words, width) => {
       const lines = fitted(["FIELD", "VALUE"], [["payload", words.join(" ")]], width);
       assert.ok(lines.every((line) => widthOf(line) <= width));

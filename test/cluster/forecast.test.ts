@@ -34,8 +34,8 @@ const schedules = fc.oneof(
   }),
 );
 
-test("each minute's count equals the sum over the individual schedules", () => {
-  fc.assert(
+test("each minute's count equals the sum over the individual schedules", async () => {
+  await fc.assert(
     fc.property(fc.array(schedules, { maxLength: 40 }), fc.constantFrom(4, 5), (given, version) => {
       const machine = new Machine();
       machine.entry([{ kind: "raiseVersion", to: version }]);

@@ -129,7 +129,7 @@ function summed(answers: readonly { readonly counts: Readonly<Record<string, num
 const idsOf = (items: readonly { readonly jobId: string }[]): string[] => items.map(({ jobId }) => jobId);
 
 test("counts, sorted pages and suggestions cover all matching jobs", async () => {
-  const property = fc.asyncProperty(drawnCase, fc.constantFrom(...jobSorts), async ({ jobs, filter, reader, limit }, sort) => {
+  const property = fc.property(drawnCase, fc.constantFrom(...jobSorts), async ({ jobs, filter, reader, limit }, sort) => {
     const cluster = new Cluster(jobs);
     const model = await cluster.matching(filter, reader);
     const active = model.filter(({ endedAtMs }) => endedAtMs === undefined);
@@ -158,7 +158,7 @@ test("counts, sorted pages and suggestions cover all matching jobs", async () =>
 
 test("runs and dead letters match if their job does", async () => {
   const extras = [fc.constantFrom(undefined, "n1", "n2"), fc.constantFrom(undefined, true, false)] as const;
-  const property = fc.asyncProperty(drawnCase, ...extras, async ({ jobs, filter, reader, limit }, ranOn, isPaused) => {
+  const property = fc.property(drawnCase, ...extras, async ({ jobs, filter, reader, limit }, ranOn, isPaused) => {
     const cluster = new Cluster(jobs);
     const model = new Map((await cluster.matching(filter, reader)).map((job) => [job.jobId, job]));
     const all = await cluster.list<ExecutionView>({ kind: "executions", filter: {}, limit: 100 });
@@ -190,7 +190,7 @@ test("a preview describes the jobs that the operation then changes", async () =>
     { prefix: "every@" },
     { status: "scheduled" },
   );
-  const property = fc.asyncProperty(drawnCase, actions, selections, fc.boolean(), async ({ jobs }, action, filter, skipsPaused) => {
+  const property = fc.property(drawnCase, actions, selections, fc.boolean(), async ({ jobs }, action, filter, skipsPaused) => {
     const select = skipsPaused && (action === "trigger" || action === "redrive") ? { ...filter, paused: false } : filter;
     const cluster = new Cluster(jobs);
     const { machine, play } = cluster;

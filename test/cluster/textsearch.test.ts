@@ -196,7 +196,7 @@ function applyStep(jobs: Jobs, { what, which, kind, search, selector, reader }: 
 
 test("lists and operations find what a naive scan finds, whoever searched for what before", async () => {
   const gaps = fc.integer({ min: 20, max: 300 });
-  const property = fc.asyncProperty(gaps, fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
+  const property = fc.property(gaps, fc.array(step, { minLength: 4, maxLength: 8 }), async (gap, steps) => {
     const jobs = new Jobs((at) => (at % gap === 0 ? (at / gap + gap) % kinds.length : kinds.length));
     for (let at = 0; at < JOBS; at += gap) jobs.run(`job-${at}`, (at / gap) % 2 === 0 ? "failed" : "completed");
     for (const [at, each] of steps.entries()) {
@@ -316,9 +316,9 @@ test("a deletion and its dry run match a search as one text", async () => {
   assert.deepEqual(await jobs.listed({ ...filter, status: "cancelled" }), ["job-0"]);
 });
 
-test("a filter never rules out a substring, and stays within its size limit", () => {
+test("a filter never rules out a substring, and stays within its size limit", async () => {
   const text = fc.string({ unit: "binary", minLength: 1, maxLength: 300, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 30 }), fc.nat(), fc.nat({ max: 8 }), (texts, from, more) => {
       const writer = new TextFilterWriter();
       for (const each of texts) writer.add(each);

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, homedir, totalmem } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { dashboardUrlIn, memberUrl } from "../../src/config/alerts.ts";
 import { readAuthorities } from "../../src/config/authorities.ts";
 import { usualLogMemoryMib } from "../../src/config/config.ts";
@@ -130,7 +130,7 @@ test("every key can be given without a file", (t) => {
 
 test("http.ca_file: certificates as people have them, beside the settings; anything else is refused by name", async (t) => {
   const dir = folder(t);
-  const [first, second] = await Promise.all(["one", "two"].map((name) => generate([{ name: "commonName", value: name }])));
+  const [first, second] = await Promise.all(["one", "two"].map((name) => testCertificate(name)));
   assert.ok(first && second);
   const file = put(join(dir, "c.toml"), `${alone}[http]\nca_file = "ca.pem"\n`);
   const withFile = (content: string | Uint8Array): string => {
@@ -148,7 +148,7 @@ test("http.ca_file: certificates as people have them, beside the settings; anyth
   const line = file.replace(`${dir}/`, "");
   const refused: [content: string, problem: string][] = [
     ["", "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----)"],
-    [first.private, "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----); it starts with a private key"],
+    [first.key, "ca.pem contains no certificate (-----BEGIN CERTIFICATE-----); it starts with a private key"],
     [`${first.cert}\n${second.cert.replace(/\n...../, "\n")}`, "ca.pem: certificate 2 of 2 is damaged"],
   ];
   for (const [content, problem] of refused) assert.equal(withFile(content), `${line}: [http] ca_file: ${problem}; ${fix}`);

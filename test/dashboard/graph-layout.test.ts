@@ -60,13 +60,13 @@ test("a long chain shows the nearest jobs, and collapses both ends", () => {
   assert.deepEqual(names(layOutGraph(chain, "c-1", DESKTOP)), ["c-1", "c-2", "c-3", "c-4", "c-5", "c-6+294"]);
 });
 
-test("in any graph, each job appears once in a layout that fits, and edges point forward", () => {
+test("in any graph, each job appears once in a layout that fits, and edges point forward", async () => {
   const widths = fc.constantFrom(DESKTOP, 700, PHONE);
   const edge = fc
     .tuple(fc.nat(39), fc.nat(39))
     .filter(([a, b]) => a < b)
     .map(([a, b]) => `j-${a} j-${b}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(edge, { minLength: 1, maxLength: 120 }), fc.nat(200), widths, (pairs, at, wide) => {
       const graph = graphOf(pairs, ["j-3", "j-20"]);
       const ranks = rankAll(graph);

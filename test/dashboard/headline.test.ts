@@ -188,7 +188,7 @@ async function check(world: World): Promise<void> {
 }
 
 test("the headline says what is true and leaves nothing out", async () => {
-  await fc.assert(fc.asyncProperty(anyWorld, check), { numRuns: sized(15, 120) });
+  await fc.assert(fc.property(anyWorld, check), { numRuns: sized(15, 120) });
 });
 
 test("a finished job doesn't count as paused", async () => {

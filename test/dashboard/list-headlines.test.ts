@@ -60,8 +60,8 @@ function assertTrue({ text, notes }: ListHeadline, all: readonly Row[], filters:
   }
 }
 
-test("the headlines of jobs and runs are true, however far the node has counted, and their links list what they count", () => {
-  fc.assert(
+test("the headlines of jobs and runs are true, however far the node has counted, and their links list what they count", async () => {
+  await fc.assert(
     fc.property(anyRows, anyFilters, fc.nat(60), (all, filters, scanned) => {
       const seen = where(all.slice(0, scanned), filters);
       const n = (filter: Row): number => where(seen, filter).length;
@@ -88,8 +88,8 @@ test("the parts of one sentence add up to the total, although a failed job has f
   assert.equal(said, "238 jobs. 21 of them need you. 8 sleeping, 30 scheduled, 200 finished.");
 });
 
-test("the headline of failures is true, and a filter never makes it say that nothing needs you", () => {
-  fc.assert(
+test("the headline of failures is true, and a filter never makes it say that nothing needs you", async () => {
+  await fc.assert(
     fc.property(anyRows, anyFilters, (all, filters) => {
       const found = where(all, filters);
       assertTrue(failuresHeadline(found.length, where(found, { status: "paused" }).length, filters), all, filters);

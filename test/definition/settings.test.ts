@@ -34,7 +34,7 @@ const schedule = fc.oneof(
 const shared = text.map((jobType) => ({ ...plain.class, jobType, placement: { tags: [jobType] } }));
 const properties = { namespace: text, labels: texts, inputs: texts, paused: fc.boolean(), keep: fc.record({ completedMs: fc.nat() }) };
 
-test("the settings and the payload's bytes equal the parsed spec", () => {
+test("the settings and the payload's bytes equal the parsed spec", async () => {
   const changes = fc.record({ schedule, class: shared, payload: value, ...properties }, { requiredKeys: [] });
   const isSame = (changed: object): void => {
     const bytes = specBytes({ ...plain, ...changed } as JobSpec);
@@ -42,7 +42,7 @@ test("the settings and the payload's bytes equal the parsed spec", () => {
     assert.deepEqual({ ...settingsFrom(bytes), payload: whole.payload }, whole);
     assert.equal(utf8Text(payloadJsonIn(bytes)), JSON.stringify(whole.payload));
   };
-  fc.assert(fc.property(changes, isSame), { numRuns: 3_000 });
+  await fc.assert(fc.property(changes, isSame), { numRuns: 3_000 });
 });
 
 test("no property has a list or a nested object, which would be taken for the payload", () => {

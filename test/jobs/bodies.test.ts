@@ -106,13 +106,11 @@ async function withoutFiles<T>(work: () => Promise<T>): Promise<T> {
 }
 
 test("H34: replies, jobs, revisions, results, runs and lists are what they would be with every body in the state", async () => {
-  const property = fc.asyncProperty(steps, async (script) =>
-    assert.deepEqual(await played(script), await withoutFiles(() => played(script))),
-  );
+  const property = fc.property(steps, async (script) => assert.deepEqual(await played(script), await withoutFiles(() => played(script))));
   await fc.assert(property, { numRuns: sized(3, 150) });
 });
 
-test("H34d: a replica that lacks every body stays equal to one that has them", () => {
+test("H34d: a replica that lacks every body stays equal to one that has them", async () => {
   const property = fc.property(steps, (script) => {
     const [whole, holey] = [new BodyPlay(), new BodyPlay()];
     for (const [number, step] of script.entries()) {
@@ -121,7 +119,7 @@ test("H34d: a replica that lacks every body stays equal to one that has them", (
     }
     assert.deepEqual(holey.machine.state.hash(), whole.machine.state.hash());
   });
-  fc.assert(property, { numRuns: sized(3, 100) });
+  await fc.assert(property, { numRuns: sized(3, 100) });
 });
 
 function textOfState({ machine }: BodyPlay): string {
@@ -150,7 +148,7 @@ test("a finished one-off job's payload and result leave the state; a dead letter
   assert.ok((play.machine.cold.get(coldKeys.ended("done"))?.length ?? Infinity) < 45);
 });
 
-test("a row keeps any times and numbers", () => {
+test("a row keeps any times and numbers", async () => {
   const number = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.double({ min: 0.5, max: 2 ** 60, noNaN: true }));
   const property = fc.property(
     fc.array(number, { minLength: 9, maxLength: 9 }),
@@ -184,7 +182,7 @@ test("a row keeps any times and numbers", () => {
       assert.deepEqual(decodePlaced(encodePlaced(row, row.definition)), row);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 class Counted extends MemoryBodies {

@@ -67,14 +67,14 @@ const specParts = fc.record({
   payload: fc.jsonValue(),
 });
 
-test("a spec comes out of its stored form as it went in, and usual parts take no room", () => {
+test("a spec comes out of its stored form as it went in, and usual parts take no room", async () => {
   const property = fc.property(specParts, ({ schedule, class: part, rest, payload }) => {
     const empty = payload === null || (typeof payload === "object" && Object.keys(payload).length === 0);
     const whole = spec(schedule, { ...(part as object), hasPayload: !empty }, { ...(rest as object), payload: payload as unknown });
     // A JSON text has no -0, and a key "__proto__" is data.
     assert.deepEqual(specFrom(specBytes(whole)), { ...whole, payload: JSON.parse(JSON.stringify(payload)) as unknown });
   });
-  fc.assert(property, { numRuns: 300, verbose: 1 });
+  await fc.assert(property, { numRuns: 300, verbose: 1 });
   const usual = { maxAttempts: 3, backoff: "exponential", initialMs: 1_000, maxMs: 300_000, multiplier: 2, jitter: 0.1 } as const;
   const plain = spec(everySecond, { retry: usual, overlap: "skip", timeoutMs: 3_600_000, placement: { tags: [], mode: "all" } });
   assert.ok(specBytes(plain).length < 60, `${specBytes(plain).length} bytes`);
@@ -98,7 +98,7 @@ const steps = fc.array(
 );
 
 /** One machine is told of batches, the other of one job at a time. */
-test("jobs of a batch are as if each were made alone, whatever happens to them then", () => {
+test("jobs of a batch are as if each were made alone, whatever happens to them then", async () => {
   const property = fc.property(steps, (list) => {
     const both = [new Machine(), new Machine()] as const;
     for (const machine of both) machine.up("n1");
@@ -125,7 +125,7 @@ test("jobs of a batch are as if each were made alone, whatever happens to them t
     }
     assert.deepEqual([...both[0].cold.under("together/"), ...both[0].cold.under("def/")], [], "nothing is left of definitions");
   });
-  fc.assert(property, { numRuns: 60, verbose: 1 });
+  await fc.assert(property, { numRuns: 60, verbose: 1 });
 });
 
 function change(machine: Machine, what: string, id: string): void {

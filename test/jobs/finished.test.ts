@@ -100,7 +100,7 @@ test("H2e: callers see the same no matter when finished jobs are archived, even 
   const step = fc.record({ kind: fc.constantFrom(...kinds), from: fc.nat(IDS), count: fc.integer({ min: 1, max: 40 }) });
   let finished = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       const capacity = { jobsMax: 48, liveMax: 10 };
       let [machine, model] = [newMachine(capacity), newMachine(capacity)];
       const steady = newMachine({ ...capacity, jobRoom: 100 });

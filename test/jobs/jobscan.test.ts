@@ -75,7 +75,7 @@ function found({ state }: Machine, asked: JobFilter): number[] {
   return numbers;
 }
 
-test("a scan finds the rows that fit, and no other", () => {
+test("a scan finds the rows that fit, and no other", async () => {
   const property = fc.property(fc.array(job, { maxLength: 30 }), fc.array(filter, { minLength: 20, maxLength: 20 }), (jobs, filters) => {
     const machine = new Machine();
     const session = machine.up("node", { slots: 100 });
@@ -83,7 +83,7 @@ test("a scan finds the rows that fit, and no other", () => {
     const numbers = Array.from({ length: machine.state.capacity.jobsMax }, (_, i) => i + 1);
     for (const asked of filters) assert.deepEqual(found(machine, asked), numbers.filter((number) => fits(machine, number, asked)));
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
 test("a class that comes up between two steps is looked for as well", () => {

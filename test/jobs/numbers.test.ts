@@ -18,9 +18,9 @@ test("H2a: the pool gives the lowest free number, at every size around its words
   }
 });
 
-test("the pool is a sorted set: take, add, free and walk agree with a model", () => {
+test("the pool is a sorted set: take, add, free and walk agree with a model", async () => {
   const step = fc.record({ what: fc.constantFrom("take", "free", "add"), number: fc.integer({ min: 1, max: 70 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const pool = new NumberPool(70);
       const model = new Set<number>();
@@ -41,9 +41,9 @@ test("the pool is a sorted set: take, add, free and walk agree with a model", ()
   );
 });
 
-test("numbers that are added together are found and removed as those added one by one", () => {
+test("numbers that are added together are found and removed as those added one by one", async () => {
   const hashes = fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 1, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(hashes, fc.nat(40), fc.nat(40), (given, from, to) => {
       const index = new NumberIndex(Uint32Array.from([0, ...given]));
       const numbers = Uint32Array.from(given, (_, at) => at + 1);
@@ -76,12 +76,12 @@ test("a restart rebuilds a table of several parts as it was: ids, wheel, free nu
   assert.equal(again.state.jobs.pool.take(), 5);
 });
 
-test("the index finds every number under its hash, whatever was added and removed, however hashes collide, while it grows", () => {
+test("the index finds every number under its hash, whatever was added and removed, however hashes collide, while it grows", async () => {
   const most = 100;
   // Few hashes, some of them next to each other at either end, and many.
   const hash = fc.oneof(fc.constantFrom(0, 1, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
   const step = fc.record({ adds: fc.integer({ min: 0, max: 3 }), number: fc.integer({ min: 1, max: most }), hash });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const hashes = new Uint32Array(most + 1);
       const index = new NumberIndex(hashes);

@@ -111,8 +111,8 @@ const steps = fc.array(
 );
 
 for (const seed of seeds(3)) {
-  test(`H2a, H14: a replica that restarts at any time stays equal to one that never does (seed ${seed})`, () => {
-    fc.assert(
+  test(`H2a, H14: a replica that restarts at any time stays equal to one that never does (seed ${seed})`, async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const steady = new Machine();
         let other = new Machine();

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { SortedNumbers } from "../../src/jobs/tables/sortednumbers.ts";
 import fc from "../support/fc.ts";
 
-test("numbers stay in order, however many come and go", () => {
+test("numbers stay in order, however many come and go", async () => {
   const numbers = fc.array(fc.integer({ min: 1, max: 5_000 }), { maxLength: 3_000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: 1, max: 5_001 }), (drawn, from) => {
       const sorted = new SortedNumbers();
       const model = new Set<number>();

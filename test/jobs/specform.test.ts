@@ -34,8 +34,8 @@ const shared: fc.Arbitrary<ClassSpec> = fc.record({
   heartbeatMs: optional(ms),
 });
 
-test("a stored definition yields its original class and schedule", () => {
-  fc.assert(
+test("a stored definition yields its original class and schedule", async () => {
+  await fc.assert(
     fc.property(shared, fc.constantFrom(null, { a: 1 }), (of, payload) => {
       const spec: JobSpec = {
         schedule: { kind: "at", atMs: 1 },

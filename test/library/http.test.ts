@@ -7,7 +7,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import type { TransportRequest, TransportResponse } from "../../src/client/transport.ts";
 import { httpTransport } from "../../src/library/node/http.ts";
 import { limits } from "../../src/limits.ts";
@@ -89,6 +89,6 @@ test("nothing is sent over TLS unless the certificate is trusted and names the h
   };
   assert.equal(await ask(nodes["a"], ca.cert), "secure");
   await assert.rejects(ask(nodes["a"], undefined), { maybeSent: false, message: /certificate/ });
-  const other = await generate([{ name: "commonName", value: "other.invalid" }], { algorithm: "sha256", keyType: "ec" });
-  await assert.rejects(ask({ cert: other.cert, key: other.private }, other.cert), { maybeSent: false, message: /altnames/ });
+  const other = await testCertificate("other.invalid");
+  await assert.rejects(ask(other, other.cert), { maybeSent: false, message: /altnames/ });
 });

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { createPrivateKey } from "node:crypto";
 import { before, test } from "node:test";
+import "reflect-metadata";
 import { X509Certificate } from "@peculiar/x509";
 import { PawlError } from "../../src/base/errors.ts";
 import { checkCertificates, type CertificateTerm } from "../../src/net/certificatecheck.ts";

@@ -47,9 +47,9 @@ function cut(stream: Uint8Array, places: readonly number[]): Uint8Array[] {
   return at.slice(1).map((end, i) => stream.subarray(at[i], end));
 }
 
-test("messages survive, however the stream is cut, and their bytes are their own", () => {
+test("messages survive, however the stream is cut, and their bytes are their own", async () => {
   const streams = fc.array(message, { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(streams, fc.array(fc.nat(100_000), { maxLength: 12 }), (messages, places) => {
       const stream = Buffer.concat(messages.flatMap(encodeFrame));
       const chunks = cut(stream, places);
@@ -80,9 +80,9 @@ test("long bytes are sent from where they lie, and stay where they arrive; short
   }
 });
 
-test("damaged frames are refused or read as another message, never anything worse", () => {
+test("damaged frames are refused or read as another message, never anything worse", async () => {
   const damage = fc.array(fc.record({ at: fc.nat(100_000), byte: fc.nat(255) }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(message, damage, fc.nat(100_000), (original, changes, end) => {
       const frame = Buffer.concat(encodeFrame(original)).subarray(4);
       for (const { at, byte } of changes) frame[at % frame.length] = byte;
@@ -92,8 +92,8 @@ test("damaged frames are refused or read as another message, never anything wors
   );
 });
 
-test("random bytes are refused or read as a message", () => {
-  fc.assert(
+test("random bytes are refused or read as a message", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.constantFrom(0x91, 0x92, 0x9f, 0xdc, 0xdd), (bytes, token) => {
       checkDecoded(bytes);
       checkDecoded(Uint8Array.from([token, ...bytes]));

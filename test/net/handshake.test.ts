@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { test } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { limits } from "../../src/limits.ts";
 import { makeCertificates } from "../../src/net/certificates.ts";
@@ -215,15 +215,8 @@ function materialOf(authority: Authority, node: string, trusts: Authority = auth
 }
 
 /** A certificate that the authority did sign, but with names of the test's choice. */
-async function oddCertificate(authority: Authority, uris: string[]): Promise<{ cert: string; key: string }> {
-  const altNames = [{ type: 2 as const, value: "localhost" }, ...uris.map((value) => ({ type: 6 as const, value }))];
-  const odd = await generate([{ name: "commonName", value: serverUri("test", "a") }], {
-    keyType: "ec",
-    algorithm: "sha256",
-    ca: authority.ca,
-    extensions: [{ name: "extKeyUsage", clientAuth: true, serverAuth: true }, { name: "subjectAltName", altNames }],
-  });
-  return { cert: odd.cert, key: odd.private };
+function oddCertificate(authority: Authority, uris: string[]): Promise<{ cert: string; key: string }> {
+  return testCertificate(serverUri("test", "a"), ["localhost", ...uris], authority.ca);
 }
 
 test("with TLS, only the certificate of the node itself opens a link", async () => {
@@ -239,9 +232,9 @@ test("with TLS, only the certificate of the node itself opens a link", async () 
     assert.deepEqual([answer.status, answer.reason], [403, "wrong_certificate"]);
     answer.session.destroy();
   }
-  const self = await generate([{ name: "commonName", value: "a" }], { keyType: "ec", algorithm: "sha256" });
+  const self = await testCertificate("a");
   const without = { ca: authority.ca.cert };
-  for (const certificate of [without, materialOf(other, "a"), { cert: self.cert, key: self.private }]) {
+  for (const certificate of [without, materialOf(other, "a"), self]) {
     await assert.rejects(knock(b.port, goodHello, certificate));
   }
   await assert.rejects(knock(b.port, goodHello, { ...a, maxVersion: "TLSv1.1" }));

@@ -131,7 +131,7 @@ test("P4: what is on its way to be queued is not overtaken by what is due behind
   assert.equal(startedBy(behind), 0, "nothing starts that is behind what is queued");
 });
 
-test("P4: a burst keeps its order when it stalls or misfires with several entries in flight", () => {
+test("P4: a burst keeps its order when it stalls or misfires with several entries in flight", async () => {
   const moves = fc.array(fc.constantFrom("plan", "plan", "apply", "complete", "stall"), { maxLength: 30 });
   const property = fc.property(moves, fc.constantFrom(limits.queueAfterMs, MISFIRE_MS), (drawn, lateMs) => {
     const leader = burst(400);
@@ -151,7 +151,7 @@ test("P4: a burst keeps its order when it stalls or misfires with several entrie
     assertInDueOrder(started);
   });
   const overtaking = ["plan", "complete", "plan", "apply", "plan", "plan"] as const;
-  fc.assert(property, { numRuns: 20, examples: [[[...overtaking], limits.queueAfterMs], [[...overtaking], MISFIRE_MS]] });
+  await fc.assert(property, { numRuns: 20, examples: [[[...overtaking], limits.queueAfterMs], [[...overtaking], MISFIRE_MS]] });
 });
 
 test("P4: what is due later with a higher priority overtakes all that waits", () => {

@@ -97,7 +97,7 @@ const drawnGraph = fc.array(fc.record({ isSelected: fc.boolean(), row: fc.nat(9)
   maxLength: 7,
 });
 
-test("a deletion counts the dependents that it deletes, and its dry run reports the jobs that dependents keep", () => {
+test("a deletion counts the dependents that it deletes, and its dry run reports the jobs that dependents keep", async () => {
   const property = fc.property(drawnGraph, fc.boolean(), (graph, withDependants) => {
     const play = new Play();
     const { pool } = play.machine.state.jobs;
@@ -115,5 +115,5 @@ test("a deletion counts the dependents that it deletes, and its dry run reports 
       : runAndCount(play, "cancel", select);
     assert.equal(done, graph.length - pool.count);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });

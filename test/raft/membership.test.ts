@@ -31,7 +31,7 @@ function canPart(one: Membership, other: Membership): boolean {
   return false;
 }
 
-test("each step to a target has a common node with the one before in any two majorities, and there are two steps at most (M2)", () => {
+test("each step to a target shares a node with the one before in any two majorities, and there are two steps at most (M2)", async () => {
   const property = fc.property(target, target, (from, to) => {
     const start = settled(from);
     const first = stepTowards(start, to);
@@ -45,10 +45,10 @@ test("each step to a target has a common node with the one before in any two maj
     const members = [...to.voters, ...to.learners];
     for (const id of last.places.keys()) assert.ok(members.includes(id), `${id} is gone, its place is not`);
   });
-  fc.assert(property, { numRuns: 1500, seed });
+  await fc.assert(property, { numRuns: 1500, seed });
 });
 
-test("a membership comes back as it was written, and its bytes do not depend on the order of places", () => {
+test("a membership comes back as it was written, and its bytes do not depend on the order of places", async () => {
   const property = fc.property(target, target, (from, to) => {
     for (const membership of [settled(to), stepTowards(settled(from), to)]) {
       const bytes = encodeMembership(membership);
@@ -57,7 +57,7 @@ test("a membership comes back as it was written, and its bytes do not depend on 
       assert.deepEqual(encodeMembership(turned), bytes);
     }
   });
-  fc.assert(property, { numRuns: 500, seed });
+  await fc.assert(property, { numRuns: 500, seed });
 });
 
 function refuses(bytes: Uint8Array): void {
@@ -65,7 +65,7 @@ function refuses(bytes: Uint8Array): void {
   assert.throws(() => decodeMembership(bytes), (error) => error instanceof PawlError && error.code === code);
 }
 
-test("bytes that are cut, longer, of another version or of no membership are refused", () => {
+test("bytes that are cut, longer, of another version or of no membership are refused", async () => {
   const bytes = encodeMembership({ voters: [["a", "b"]], learners: ["c"], places: new Map([["a", "x"]]) });
   for (let length = 0; length < bytes.length; length++) refuses(bytes.subarray(0, length));
   refuses(Uint8Array.from([...bytes, 0]));
@@ -85,7 +85,7 @@ test("bytes that are cut, longer, of another version or of no membership are ref
   for (const membership of wrong) refuses(encodeMembership(membership));
   const leaving: Membership = { voters: [["a", "b"], ["b"]], learners: ["a"], places: new Map() };
   assert.ok(isWellFormed(leaving), "a voter that becomes a learner is both while the joint membership lasts");
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (some) => refuses(some)), { numRuns: 2000, seed });
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (some) => refuses(some)), { numRuns: 2000, seed });
 });
 
 function entry(index: number, ...voters: NodeId[]): Entry {

@@ -16,7 +16,7 @@ function isQuorum(voters: VoterSets, members: ReadonlySet<string>): boolean {
   return voters.length > 0 && voters.every((one) => one.filter((id) => members.has(id)).length * 2 > one.length);
 }
 
-test("26 what a quorum has reached is the highest number that some quorum holds", () => {
+test("26 what a quorum has reached is the highest number that some quorum holds", async () => {
   const numbers = fc.array(fc.nat(9), { minLength: 7, maxLength: 7 });
   const property = fc.property(sets, numbers, (voters, values) => {
     const numberOf = (id: string) => values[ids.indexOf(id)] as number;
@@ -27,10 +27,10 @@ test("26 what a quorum has reached is the highest number that some quorum holds"
     }
     assert.equal(reachedByQuorum(voters, numberOf), expected);
   });
-  fc.assert(property, { numRuns: 3000, seed });
+  await fc.assert(property, { numRuns: 3000, seed });
 });
 
-test("5 a vote is won, lost or open as the count of all ways to go on says", () => {
+test("5 a vote is won, lost or open as the count of all ways to go on says", async () => {
   const votes = fc.array(fc.option(fc.boolean(), { nil: undefined }), { minLength: 7, maxLength: 7 });
   const property = fc.property(sets, votes, (voters, given) => {
     const voteOf = (id: string) => given[ids.indexOf(id)];
@@ -39,7 +39,7 @@ test("5 a vote is won, lost or open as the count of all ways to go on says", () 
     const expected = isQuorum(voters, granted) ? "won" : isQuorum(voters, possible) ? "pending" : "lost";
     assert.equal(tally(voters, voteOf), expected);
   });
-  fc.assert(property, { numRuns: 3000, seed });
+  await fc.assert(property, { numRuns: 3000, seed });
 });
 
 test("an even number of voters needs more than half", () => {

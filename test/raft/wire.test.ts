@@ -50,16 +50,16 @@ function plain(value: Message): Message {
   return { ...value, entries: value.entries.map((one) => ({ ...one, data: Uint8Array.from(one.data) })) };
 }
 
-test("every message arrives as it was sent, also through packed bytes", () => {
+test("every message arrives as it was sent, also through packed bytes", async () => {
   const packr = new Packr();
   const property = fc.property(message, (sent) => {
     assert.deepEqual(plain(decodeMessage(encodeMessage(sent))), plain(sent));
     assert.deepEqual(plain(decodeMessage(packr.unpack(packr.pack(encodeMessage(sent))))), plain(sent));
   });
-  fc.assert(property, { numRuns: 2000, seed });
+  await fc.assert(property, { numRuns: 2000, seed });
 });
 
-test("a field of the wrong type, a missing one and one too many are refused", () => {
+test("a field of the wrong type, a missing one and one too many are refused", async () => {
   const wrong = fc.constantFrom<unknown>(-1, 1.5, Number.NaN, 2 ** 53, "1", null, undefined, {}, ["1"], [{}], 1n);
   const property = fc.property(message, fc.nat(20), wrong, (sent, at, value) => {
     const array = encodeMessage(sent);
@@ -68,10 +68,10 @@ test("a field of the wrong type, a missing one and one too many are refused", ()
     const place = at % array.length;
     refused(array.with(place, value));
   });
-  fc.assert(property, { numRuns: 3000, seed });
+  await fc.assert(property, { numRuns: 3000, seed });
 });
 
-test("anything at all is a message or refused", () => {
+test("anything at all is a message or refused", async () => {
   const property = fc.property(fc.anything(), fc.array(fc.anything(), { maxLength: 8 }), fc.nat(12), (value, fields, kind) => {
     for (const attempt of [value, fields, [kind, ...fields]]) {
       try {
@@ -81,7 +81,7 @@ test("anything at all is a message or refused", () => {
       }
     }
   });
-  fc.assert(property, { numRuns: 3000, seed });
+  await fc.assert(property, { numRuns: 3000, seed });
 });
 
 test("columns of unequal length and data that is no bytes are refused", () => {

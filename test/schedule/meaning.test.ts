@@ -149,8 +149,8 @@ function runsOrRefusal(when: string, count: number): string[] | undefined {
   }
 }
 
-test(`every clause of a phrase has its effect in any order, and its words read back the same (seed ${seed})`, () => {
-  fc.assert(
+test(`every clause of a phrase has its effect in any order, and its words read back the same (seed ${seed})`, async () => {
+  await fc.assert(
     fc.property(days, bounds, times, fc.nat(9), (own, limits, { words, clocks }, turn) => {
       const clauses = [own.words, words, ...limits.map((each) => each.words)];
       const when = [...clauses.slice(turn % clauses.length), ...clauses.slice(0, turn % clauses.length)].join(", ");
@@ -192,7 +192,7 @@ function wordsOrRefusal(when: string): string | undefined {
   return runsOrRefusal(when, 0) && scheduleInWords(scheduleSpecOf({ when }, undefined, NOW_MS));
 }
 
-test(`changing a word of an accepted phrase changes the schedule or is refused, and its words read back (seed ${seed})`, () => {
+test(`changing a word of an accepted phrase changes the schedule or is refused, and its words read back (seed ${seed})`, async () => {
   const phrases = fc.tuple(
     fc.shuffledSubarray(CLAUSES, { minLength: 1, maxLength: 4 }),
     fc.constantFrom(" ", ", ", "; "),
@@ -201,7 +201,7 @@ test(`changing a word of an accepted phrase changes the schedule or is refused, 
   // Some clauses are invalid on their own. To test those too, pair every clause with each of `PARTNERS`.
   const pairs = CLAUSES.flatMap((clause) => PARTNERS.map((partner): [string[], string, number[]] => [[partner, clause], ", ", []]));
   const unused = new Set(CLAUSES);
-  for (const [clauses, separator, picks] of [...pairs, ...fc.sample(phrases, { seed, numRuns: sized(400, 5_000) })]) {
+  for (const [clauses, separator, picks] of [...pairs, ...(await fc.sample(phrases, { seed, numRuns: sized(400, 5_000) }))]) {
     const template = clauses.filter(Boolean).join(separator);
     const filled = (changedAt: number): string => {
       let at = -1;

@@ -47,9 +47,9 @@ describe("one-shots and intervals", () => {
     assert.deepEqual(asked.map((at) => schedule.nextAfter(at)), [1_000_000, 1_000_000, 1_007_000, 1_007_000, 1_014_000, 1_077_000]);
   });
 
-  test("an interval is exact over the whole range of instants", () => {
+  test("an interval is exact over the whole range of instants", async () => {
     const whole = (max: number) => fc.integer({ min: -max, max });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1000, max: limits.everyMaxMs }), whole(6e13), whole(2.5e14), (everyMs, anchorMs, after) => {
         const next = compileSchedule({ kind: "every", everyMs, anchorMs }).nextAfter(after);
         if (next === undefined) return assert.ok(after + everyMs > 2.5e14);
@@ -97,9 +97,9 @@ describe("counting", () => {
     assert.deepEqual(countBetween(compileSchedule({ kind: "at", atMs: from }), from, from, 5), { count: 1, lastMs: from });
   });
 
-  test("intervals are counted as a walk would, without walking", () => {
+  test("intervals are counted as a walk would, without walking", async () => {
     const part = fc.integer({ min: -50_000, max: 50_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1000, max: 9000 }), part, part, part, fc.nat(20), (everyMs, anchorMs, from, to, max) => {
         const schedule = compileSchedule({ kind: "every", everyMs, anchorMs });
         assert.deepEqual(countBetween(schedule, from, to, max), walked(schedule, from, to, max));

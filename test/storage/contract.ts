@@ -112,7 +112,7 @@ const op = fc.oneof(
 
 export function kvModel(name: string, make: MakeBench, numRuns: number): void {
   test(`${name}: random batches, pages and restarts agree with a map`, async () => {
-    const property = fc.asyncProperty(fc.array(fc.array(op, { maxLength: 6 }), { maxLength: 8 }), fc.nat(8), async (batches, restartAt) => {
+    const property = fc.property(fc.array(fc.array(op, { maxLength: 6 }), { maxLength: 8 }), fc.nat(8), async (batches, restartAt) => {
       const bench = make();
       const model = new Map<string, Uint8Array>();
       try {

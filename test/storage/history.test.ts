@@ -121,7 +121,7 @@ function contract(name: string, make: MakeBench): void {
 contract("leveldisk", levelBench);
 contract("simdisk", simBench);
 
-test("any rows come back out of a block as they went in", () => {
+test("any rows come back out of a block as they went in", async () => {
   const wide = fc.double({ min: 0, max: 1, noNaN: true }).map((part) => Math.floor(part * 2 ** 51));
   const instant = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 5 }), wide, fc.constant(START_MS));
   const field = fc.oneof(fc.constant(0), fc.nat(300), fc.integer({ min: 0, max: 2 ** 33 }), instant);
@@ -140,7 +140,7 @@ test("any rows come back out of a block as they went in", () => {
     assert.deepEqual(rows.map((_, at) => rowAt(block, at)), rows);
     assert.deepEqual(rows.map((_, at) => rowAt(tail, at)), rows);
   });
-  fc.assert(property, { numRuns: 400 });
+  await fc.assert(property, { numRuns: 400 });
 });
 
 test("what a crash leaves is cut to the marks, and the log brings it again", () => {

@@ -71,14 +71,14 @@ function wake(beside: Beside): void {
 
 describe("the wheel beside a model", () => {
   for (const movesMax of [1, 3, 17, 4096]) {
-    test(`random steps, at most ${movesMax} moves per turn`, () => {
+    test(`random steps, at most ${movesMax} moves per turn`, async () => {
       const property = fc.property(fc.array(step, { minLength: 20, maxLength: 120, size: "max" }), (steps) => {
         const beside = new Beside(ITEMS, START_MS, movesMax);
         for (const each of steps) take(beside, each);
         beside.advanceFully(YEAR_9999_MS);
         assert.equal(beside.wheel.nextWakeMs(), Infinity);
       });
-      fc.assert(property, { seed: SEED + movesMax, numRuns: 150 });
+      await fc.assert(property, { seed: SEED + movesMax, numRuns: 150 });
     });
   }
 

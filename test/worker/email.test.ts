@@ -8,7 +8,7 @@ import net from "node:net";
 import type { AddressInfo } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import { SMTPServer, type SMTPServerOptions } from "smtp-server";
 import type { News } from "../../src/jobs/about.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
@@ -24,9 +24,7 @@ const from = { name: "Pawl", address: "pawl@example.com" };
 const cleanups: (() => void)[] = [];
 after(() => cleanups.forEach((close) => close()));
 
-const { private: key, cert } = await generate([{ name: "commonName", value: "localhost" }], {
-  extensions: [{ name: "subjectAltName", altNames: [{ type: 7, ip: host }] }],
-});
+const { key, cert } = await testCertificate("localhost", [host]);
 
 const nobody = Object.assign(new Error("nobody here"), { responseCode: 550 });
 

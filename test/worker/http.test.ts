@@ -5,7 +5,7 @@ import http from "node:http";
 import https from "node:https";
 import net from "node:net";
 import { after, test } from "node:test";
-import { generate } from "selfsigned";
+import { testCertificate } from "../support/certificate.ts";
 import type { RunContext, RunOutcome } from "../../src/worker/executor.ts";
 import type { Resolver } from "../../src/worker/http/namehelper.ts";
 import { limits } from "../../src/limits.ts";
@@ -287,7 +287,7 @@ test("a target that breaks off is asked once more, not again and again, and not 
 });
 
 test("https is verified against the trusted certificates, with the name of the URL", async () => {
-  const { private: key, cert } = await generate([{ name: "commonName", value: "localhost" }]);
+  const { key, cert } = await testCertificate("localhost", ["localhost"]);
   let requests = 0;
   let closesNext = false;
   const port = await listening(https.createServer({ key, cert }, (request, response) => {

@@ -52,8 +52,8 @@ function nodeIn(t: TestContext, folder = temporaryFolder(t), system = new DiskSy
   };
 }
 
-test("output expires no sooner than asked, and at most an eighth or a second later", () => {
-  fc.assert(
+test("output expires no sooner than asked, and at most an eighth or a second later", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1.7e12, max: 2e12 }), fc.integer({ min: 1_000, max: 3e11 }), (nowMs, keepMs) => {
       const lateMs = expiryOf(nowMs, keepMs) - nowMs - keepMs;
       return lateMs >= 0 && lateMs <= Math.max(1_000, keepMs / 8);

@@ -24,9 +24,9 @@ test("streams are kept apart by attempt and read in the order of their first wri
   assert.deepEqual(outputs.read("y"), []);
 });
 
-test("a long stream keeps its beginning and its end, in whatever pieces it comes (O1)", () => {
+test("a long stream keeps its beginning and its end, in whatever pieces it comes (O1)", async () => {
   const lengths = fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 30 });
-  fc.assert(fc.property(lengths, fc.integer({ min: 2, max: 40 }), (pieces, maxBytes) => {
+  await fc.assert(fc.property(lengths, fc.integer({ min: 2, max: 40 }), (pieces, maxBytes) => {
     const outputs = new OutputStore(1_000_000, maxBytes);
     const sink = outputs.open("x", 1);
     let whole = "";

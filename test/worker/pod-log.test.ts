@@ -11,7 +11,7 @@ function read(cursor: LogCursor, log: Buffer, chunkBytes = log.length): Buffer {
   return Buffer.concat(parts);
 }
 
-test("a pod's log survives cuts, shared timestamps and lines out of order", () => {
+test("a pod's log survives cuts, shared timestamps and lines out of order", async () => {
   const texts = ["é\n", "\n", "same\n", "same\n", "2026-01-01T00:00:00Z its own time\r\n", `${"x".repeat(90)}\n`, "late\n", "no newline"];
   const times = [100, 2_500, 2_500, 2_500, 3_001, 2_999, 6_000, 6_001];
   const lines = times.map((atMs, at) => ({ atMs, line: `${new Date(atMs).toISOString().replace("Z", "000000Z")} ${texts[at]}` }));
@@ -24,7 +24,7 @@ test("a pod's log survives cuts, shared timestamps and lines out of order", () =
     });
     assert.equal(Buffer.concat(parts).toString(), texts.join(""));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("a pod's log goes on after rotation, without the kubelet's complaints", () => {

@@ -143,7 +143,7 @@ function assertWithinTemplate(pod: Pod): void {
   assertMountsAllowed(pod);
 }
 
-test("no job gets anything beyond its template (T1)", () => {
+test("no job gets anything beyond its template (T1)", async () => {
   let accepted = 0;
   const property = fc.property(payloads, contexts, (payload, context) => {
     fc.pre(payload.template !== "fixed" || Boolean(context.namespace));
@@ -153,7 +153,7 @@ test("no job gets anything beyond its template (T1)", () => {
     assert.equal(context.namespace, "shop");
     assertWithinTemplate(planned.pod);
   });
-  fc.assert(property, { numRuns: sized(1_000, 20_000) });
+  await fc.assert(property, { numRuns: sized(1_000, 20_000) });
   assert.ok(accepted > 50, `only ${accepted} jobs were accepted`);
   assert.deepEqual(templates, parseTemplates(FILE, "f"));
 });

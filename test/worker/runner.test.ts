@@ -268,7 +268,7 @@ test("closing aborts what runs, reports nothing of it, and closes the executors 
 
 test("over random orders of starts, stops, ends and time every token taken is reported once (R1, R2)", async () => {
   const step = fc.tuple(fc.constantFrom("start", "again", "stop", "end", "time"), fc.nat(7), fc.nat(400));
-  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
     const executor = new HandMade();
     const { runner, rows, system } = runnerWith([executor, noopExecutor(new TestSystem())], 50);
     let token = 0;

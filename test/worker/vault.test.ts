@@ -54,14 +54,14 @@ test("a secret shows its name in place of its value, as it is and in the usual e
   assert.equal(mask.text("nothing of it"), "nothing of it");
 });
 
-test("writes that split a secret do not show it, and nothing else is lost", () => {
+test("writes that split a secret do not show it, and nothing else is lost", async () => {
   const secrets = new Map([
     ["a", "abcabcabd"],
     ["b", "abcabcabdxyz"],
     ["c", "cabdabcab"],
   ]);
   const part = fc.constantFrom("abcabcabd", "abcabcabdxyz", "cabdabcab", "abc", "ab", "x", "-", "ü");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat(80), { maxLength: 12 }), (parts, cuts) => {
       const bytes = Buffer.from(parts.join(""));
       const places = [0, ...cuts.map((cut) => Math.min(cut, bytes.length)).sort((x, y) => x - y), bytes.length];

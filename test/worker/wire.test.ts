@@ -86,9 +86,11 @@ const memberFrames: fc.Arbitrary<MemberFrame> = fc.oneof(
   fc.record({ kind: fc.constant("heard" as const), executionId: text, token }),
 );
 
-test("frames round-trip in both directions", () => {
-  fc.assert(fc.property(workerFrames, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))));
-  fc.assert(
+test("frames round-trip in both directions", async () => {
+  await fc.assert(
+    fc.property(workerFrames, (frame) => assert.deepEqual(decodeWorkerFrame(encodeWorkerFrame(frame)), structuredClone(frame))),
+  );
+  await fc.assert(
     fc.property(memberFrames, (frame) => assert.deepEqual(encodeMemberFrame(frame).map(decodeMemberFrame), [structuredClone(frame)])),
   );
 });
@@ -106,7 +108,7 @@ test("many starts are cut into frames, in their order", () => {
   assert.deepEqual(Buffer.concat(batches.map(({ details }) => details.bytes)), Buffer.from(batch.details.bytes));
 });
 
-test("malformed frames throw only invalid errors", () => {
+test("malformed frames throw only invalid errors", async () => {
   const isRefused = (read: () => unknown): void => {
     try {
       read();
@@ -115,13 +117,15 @@ test("malformed frames throw only invalid errors", () => {
     }
   };
   const cut = (data: Uint8Array, at: number): Uint8Array => data.subarray(0, at % (data.length + 1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
       for (const read of [decodeWorkerFrame, decodeMemberFrame]) isRefused(() => read(data));
     }),
   );
-  fc.assert(fc.property(workerFrames, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))));
-  fc.assert(
+  await fc.assert(
+    fc.property(workerFrames, fc.nat(), (frame, at) => isRefused(() => decodeWorkerFrame(cut(encodeWorkerFrame(frame), at)))),
+  );
+  await fc.assert(
     fc.property(memberFrames, fc.nat(), (frame, at) => {
       isRefused(() => decodeMemberFrame(cut(encodeMemberFrame(frame)[0] as Uint8Array, at)));
     }),

@@ -196,7 +196,7 @@ test("a dry run applies calendars, and notes that H depends on the job's id", as
 test("every export can be imported again unchanged", async (t) => {
   const { backend, bring, run } = await cluster(t);
   await fc.assert(
-    fc.asyncProperty(fc.array(newJobs, { minLength: 1, maxLength: 5 }), async (definitions) => {
+    fc.property(fc.array(newJobs, { minLength: 1, maxLength: 5 }), async (definitions) => {
       backend.jobs.clear();
       const named = definitions.map((job, at) => ({ ...job, job_id: `j${at}` }));
       await bring(JSON.stringify(named));

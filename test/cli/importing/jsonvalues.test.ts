@@ -16,7 +16,7 @@ function linesOf(text: string, size = text.length + 1): { lines: string[]; at: r
   return { lines: Buffer.from(out, "latin1").toString().split("\n").slice(0, -1), at: values.lines };
 }
 
-test("any layout and chunk size yields the same values, one per line", () => {
+test("any layout and chunk size yields the same values, one per line", async () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }), { maxKeys: 4 }), { minLength: 1, maxLength: 6 });
   const layouts: readonly ((all: readonly object[]) => string)[] = [
     (all) => JSON.stringify(all),
@@ -26,7 +26,7 @@ test("any layout and chunk size yields the same values, one per line", () => {
     (all) => all.map((each) => JSON.stringify(each)).join(""),
     (all) => `[\n${all.map((each) => `  ${JSON.stringify(each)},`).join("\n")}\n]\n`,
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(objects, fc.constantFrom(...layouts), fc.integer({ min: 1, max: 40 }), (all, layout, size) => {
       const { lines } = linesOf(layout(all), size);
       assert.deepEqual(

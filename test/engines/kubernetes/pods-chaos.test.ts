@@ -99,8 +99,8 @@ test("no attempt gets two pods and no pod is left, whatever is killed", async (t
   const seed = SEED;
   t.diagnostic(`replay with PAWL_SEED=${seed}`);
   const anyJob = fc.record({ isAtMostOnce: fc.boolean(), code: fc.constantFrom(0, 0, 0, 7), seconds: fc.constantFrom(0, 0, 1, 3) });
-  const jobs = fc.sample(anyJob, { seed, numRuns: RUNS });
-  const [order = []] = fc.sample(fc.shuffledSubarray([...faults], { minLength: faults.length }), { seed, numRuns: 1 });
+  const jobs = await fc.sample(anyJob, { seed, numRuns: RUNS });
+  const [order = []] = await fc.sample(fc.shuffledSubarray([...faults], { minLength: faults.length }), { seed, numRuns: 1 });
 
   const rig = await PodRig.start(t, ["n1", "n2", "n3"]);
   const observed = observePods(rig, t.signal);

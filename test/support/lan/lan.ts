@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { generate } from "selfsigned";
+import { testCertificate } from "../certificate.ts";
 import { underLoad } from "../load.ts";
 import { until } from "../processes.ts";
 
@@ -52,11 +52,7 @@ export class Lan {
 
   /** Starts the machines, and a mail server at mail.example.com:587. `machines` maps names to addresses in 10.0.0.0/24. */
   async start(machines: Readonly<Record<string, string>>): Promise<void> {
-    const { cert, private: key } = await generate([{ name: "commonName", value: "mail.example.com" }], {
-      keyType: "ec",
-      algorithm: "sha256",
-      extensions: [{ name: "subjectAltName", altNames: [{ type: 2, value: "mail.example.com" }] }],
-    });
+    const { cert, key } = await testCertificate("mail.example.com", ["mail.example.com"]);
     const mailServer = [process.execPath, join(import.meta.dirname, "mailserver.ts"), JSON.stringify({ cert, key })];
     const { pid, output } = await this.spawned(["unshare", "--net", ...mailServer]);
     [this.network, this.mailbox] = [pid, output];
