@@ -240,10 +240,11 @@ export class Claims {
     if (!this.isTaken(seat, want, beforeMs, claim)) this.seats.set(seat, claim);
   }
 
-  /** Whether the resource is claimed by another run that started waiting before `beforeMs`. */
+  /** Whether the resource is claimed by another run that started waiting before `beforeMs`, or whose turn comes first in a fair queue. */
   private isTaken(seat: Seat, want: ClaimTarget, beforeMs: number, claimant: RunClaim): boolean {
     const other = this.seats.get(seat);
-    return other !== undefined && other !== claimant && other.sinceMs < beforeMs && !isElsewhere(other, want, seat) && this.stands(other);
+    if (other === undefined || other === claimant || isElsewhere(other, want, seat) || !this.stands(other)) return false;
+    return other.sinceMs < beforeMs || (want !== "key" && claimant.line.flow.share.isFair && !this.hasEarlierTurn(claimant.line, other));
   }
 }
 

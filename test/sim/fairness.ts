@@ -34,8 +34,11 @@ export class Fairness {
     const { state, waits: before } = this;
     this.waits = new Map();
     const waiters = waitersIn(state);
-    // A run that waits for its own key may reserve it, and so hold back the key's other runs.
-    const full = waiters.filter(({ job, shared }) => sharedObstacle(state, shared, state.keyOf(job), state.clockMs) === "key");
+    // A run that waits for its own key may reserve it, and so hold back the key's other runs. Its rate may have opened by the
+    // time of the next plan.
+    const full = waitersIn(state, { withThrottled: true }).filter(
+      ({ job, shared }) => sharedObstacle(state, shared, state.keyOf(job), state.clockMs) === "key",
+    );
     const fullKeys = new Set(full.map(({ job }) => state.keyOf(job)));
     for (const { job, shared } of waiters) {
       if (!shared.queue.isFair || fullKeys.has(state.keyOf(job))) continue;

@@ -26,7 +26,7 @@ const SLACK_MS = 1_500;
 const IN_FLIGHT_MAX = 4;
 
 /** Returns the due runs that could start if nothing else were running, oldest first. */
-export function waitersIn(state: State): Waiter[] {
+export function waitersIn(state: State, { withThrottled = false } = {}): Waiter[] {
   const { jobs, live, clockMs } = state;
   const waiters: Waiter[] = [];
   for (let job = jobs.pool.nextUsed(0); job !== 0; job = jobs.pool.nextUsed(job)) {
@@ -42,7 +42,7 @@ export function waitersIn(state: State): Waiter[] {
     waiters.push({ job, name, sinceMs, shared: state.classOf(job) });
   }
   const isThrottled = ({ job, shared }: Waiter): boolean =>
-    shared.hasKey && state.keys.opensAtMs(state.keyOf(job) as KeyId, shared) > clockMs;
+    !withThrottled && shared.hasKey && state.keys.opensAtMs(state.keyOf(job) as KeyId, shared) > clockMs;
   const canStart = (waiter: Waiter): boolean =>
     pauseOf(waiter.shared) === undefined && eligibleNodes(state, waiter.shared.spec).length > 0 && !isThrottled(waiter);
   return state.settings.halt === undefined ? waiters.filter(canStart).sort((one, other) => one.sinceMs - other.sinceMs) : [];
