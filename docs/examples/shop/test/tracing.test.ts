@@ -1,16 +1,16 @@
 import { SpanStatusCode } from "@opentelemetry/api";
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { InMemorySpanExporter } from "@opentelemetry/sdk-trace";
 import { testPawl } from "pawl/testing";
 import { expect, test, vi } from "vitest";
 import { buildApp } from "../src/app.ts";
 import { jobs } from "../src/jobs.ts";
 import { sendEmail } from "../src/services.ts";
-import { around } from "../src/tracing.ts";
+import { around, startTracing } from "../src/tracing.ts";
 
 vi.mock("../src/services.ts");
 
 const exporter = new InMemorySpanExporter();
-new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register();
+startTracing(exporter);
 
 test("the route's span is the parent of each attempt's span", async () => {
   vi.mocked(sendEmail).mockRejectedValueOnce(new Error("busy"));
