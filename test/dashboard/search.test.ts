@@ -151,8 +151,9 @@ async function pausedJobs({ page, client }: Scene): Promise<void> {
   await page.press("Run now");
   await page.sees(/Started 5 jobs/);
   assert.equal(await runsOf("broken-0"), 1);
+  await client.jobs.pause("broken-1");
   await selectAll(page, "q=broken&status=paused", "Run now");
-  await page.sees(/1 job will run\. broken-0/);
+  await page.sees(/2 jobs will run\. broken-0/);
   await page.press("Run now");
   await until("the paused job has run", WITHIN_MS, async () => (await runsOf("broken-0")) === 2);
 }
