@@ -8,7 +8,11 @@ import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import type { Entry } from "../raft/types.ts";
 
-type Log = { readonly lastIndex: number; entries(from: number, to: number, maxBytes: number): readonly Entry[] };
+type Log = {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  entries(from: number, to: number, maxBytes: number): readonly Entry[];
+};
 
 export const RAISE_TO_SERVED: Command = { kind: "raiseVersion", to: OLDEST_SERVED_STATE_VERSION };
 
@@ -28,6 +32,8 @@ export function raisingEntry({ clockMs }: State): Uint8Array {
 /** Whether the state, or an entry that it has yet to apply, has a version that this build serves. */
 export function reachesServedVersion(state: Pick<State, "version" | "appliedIndex">, log: Log): boolean {
   if (state.version >= OLDEST_SERVED_STATE_VERSION) return true;
+  // A leader's snapshot has replaced this state.
+  if (log.firstIndex > state.appliedIndex + 1) return true;
   for (let next = state.appliedIndex + 1; next <= log.lastIndex;) {
     const entries = log.entries(next, log.lastIndex, limits.appendMaxBytes);
     if (entries.some(raisesToServed)) return true;

@@ -42,6 +42,13 @@ def resume_queue(_):
 
 jobs = pawl.connect()
 queue = jobs.queue(f"default:{TYPE}")
+
+
+def cancel_all() -> str:
+    change = jobs.jobs(job).cancel()
+    return f"changed {change.changed + change.left_running}"
+
+
 calls = {
     "id": lambda _: jobs.id_of(job, KEY),
     "enqueue again": lambda payload: jobs.enqueue(job, payload, key=KEY).status,
@@ -51,7 +58,7 @@ calls = {
     "set for later": lambda payload: jobs.set(job, payload, key=KEY, in_="1h").status,
     "cancel": lambda _: "cancelled" if jobs.cancel(job, KEY) else "refused",
     "wake": lambda _: "woken" if jobs.wake(job, KEY) else "refused",
-    "cancel all": lambda _: f"changed {jobs.jobs(job).cancel().changed}",
+    "cancel all": lambda _: cancel_all(),
     "wake all": lambda _: f"changed {jobs.jobs(job).wake().changed}",
     "redrive all": lambda _: f"changed {queue.jobs().redrive().changed}",
     "set aside all": lambda _: f"changed {queue.jobs().set_aside().changed}",

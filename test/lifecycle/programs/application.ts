@@ -39,7 +39,10 @@ const calls: Record<string, (payload: number) => Promise<string>> = {
   "set for later": async (payload) => (await pawl.set(job, payload, { key, in: "1h" })).status,
   cancel: async () => ((await pawl.cancel(job, key)) ? "cancelled" : "refused"),
   wake: async () => ((await pawl.wake(job, key)) ? "woken" : "refused"),
-  "cancel all": async () => `changed ${(await pawl.jobs(job).cancel()).changed}`,
+  "cancel all": async () => {
+    const { changed, leftRunning = 0 } = await pawl.jobs(job).cancel();
+    return `changed ${changed + leftRunning}`;
+  },
   "wake all": async () => `changed ${(await pawl.jobs(job).wake()).changed}`,
   "redrive all": async () => `changed ${(await queue.jobs().redrive()).changed}`,
   "set aside all": async () => `changed ${(await queue.jobs().setAside()).changed}`,
