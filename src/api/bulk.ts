@@ -38,6 +38,7 @@ import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/batch-stream.ts";
 import { mayReplace } from "../jobs/bulk.ts";
 import { toNodeTime, type ToNodeTime } from "./job-input/caller-clock.ts";
+import { reasonField } from "../protocol/error-reasons.ts";
 
 export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   const window = new BulkWindow(system);
@@ -284,5 +285,5 @@ function lastWord(failure: PawlError | undefined, isWhole: boolean, linesMax: nu
   const limit = `a request is limited to ${linesMax} lines and ${limits.bulkBodyMaxBytes} bytes; resume from the cursor`;
   if (failure === undefined) return isWhole ? { done: true } : { limit };
   const { code, message, outcome } = failure;
-  return { error: { code, message, outcome } };
+  return { error: { code, message, outcome, ...reasonField(failure) } };
 }

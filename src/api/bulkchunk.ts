@@ -60,7 +60,7 @@ export function readChunk(
   for (let place = 0; place < lines.length; place++) {
     try {
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
-      const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs);
+      const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs, mode?.declaresType);
       const ownId = body.job_id ?? idOfLine(firstLine + place);
       const asked = specInMode(placed(timed(body, firstLine + place), caller), mode, backend, nowMs, ownId);
       const spec = scoped(asked, asked.namespace, caller);

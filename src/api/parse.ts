@@ -54,7 +54,9 @@ export function jobSpecOf(body: NewJobBody, known: Known, nowMs: number, jobId =
 }
 
 /** Checks the shape of a job from a file. A refusal also says what is wrong with the fields that have the right shape. */
-export function checkedJobBody(value: unknown, check: (value: unknown) => NewJobBody, known: Known, nowMs: number): NewJobBody {
+export function checkedJobBody(
+  value: unknown, check: (value: unknown) => NewJobBody, known: Known, nowMs: number, declaresType = false,
+): NewJobBody {
   try {
     return check(value);
   } catch (error) {
@@ -69,7 +71,8 @@ export function checkedJobBody(value: unknown, check: (value: unknown) => NewJob
     } catch {
       throw error;
     }
-    const others = problemsOf(fieldChecks(rest, known, nowMs, rest.job_id ?? ""), []).filter((each) => topOf(each) in rest);
+    const others = problemsOf(fieldChecks(rest, known, nowMs, rest.job_id ?? ""), [])
+      .filter((each) => topOf(each) in rest && !(declaresType && each.field === "job_type"));
     throw others.length === 0 ? error : new InputError(error.code as "invalid" | "unprocessable", [...error.errors, ...others]);
   }
 }

@@ -33,10 +33,12 @@ export class HandlerStop implements SignalSource {
     const { signal } = controller;
     this.wasHeard = isListenedTo(signal);
     controller.abort(this.host.signal.reason);
-    for (const name of ["aborted", "reason", "throwIfAborted"]) {
+    // `AbortSignal.any` reads the reason from where Node.js keeps it.
+    for (const name of ["aborted", "reason", "throwIfAborted", ...symbolsOf(signal, /reason/i)]) {
+      const value: unknown = Reflect.get(signal, name);
       const get = (): unknown => {
         this.wasHeard = true;
-        return Reflect.get(AbortSignal.prototype, name, signal);
+        return value;
       };
       Object.defineProperty(signal, name, { get, configurable: true });
     }
@@ -45,7 +47,10 @@ export class HandlerStop implements SignalSource {
 
 /** `AbortSignal.any` adds no listener. Node.js notes the signals that it derives under a symbol. */
 function isListenedTo(signal: AbortSignal): boolean {
-  const derived = Object.getOwnPropertySymbols(signal).find(({ description = "" }) => /depend[ae]nt/i.test(description));
-  const isSource = derived !== undefined && Reflect.get(signal, derived) !== undefined;
+  const isSource = symbolsOf(signal, /depend[ae]nt/i).some((symbol) => Reflect.get(signal, symbol) !== undefined);
   return isSource || getEventListeners(signal, "abort").length > 0;
+}
+
+function symbolsOf(signal: AbortSignal, name: RegExp): symbol[] {
+  return Object.getOwnPropertySymbols(signal).filter(({ description = "" }) => name.test(description));
 }

@@ -1,6 +1,6 @@
 // Batches new jobs into requests. A single job is sent immediately. Jobs share a request if they are added in the same turn of the event
-// loop, or while an earlier request is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so the
-// batch is applied atomically and can be retried as a whole. A batch waits for any earlier one with a job of the same concurrency key, so
+// loop, or while a request of several jobs is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so
+// it is applied atomically and can be retried as a whole. A batch waits for any earlier one with a job of the same concurrency key, so
 // that the jobs are created in order.
 
 import { PawlError, type ErrorCode, type Outcome } from "../base/errors.ts";
@@ -39,8 +39,8 @@ type Batch = {
   readonly earlier: Set<Promise<PawlError | void>>;
   done?: Promise<PawlError | void>;
 };
-/** Only jobs with the same query parameters can share a request. */
-type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: number; isScheduled: boolean };
+/** Only jobs with the same query parameters can share a request. `shared` counts the requests in flight that have several jobs. */
+type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: number; shared: number; isScheduled: boolean };
 
 export class JobBatches {
   private readonly link: ClusterLink;
@@ -57,7 +57,7 @@ export class JobBatches {
   async add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
     const text = jobJson(job);
     const bytes = byteLength(text) + 1;
-    const lane: Lane = this.lanes.get(query) ?? { query, waiting: [], inFlight: 0, isScheduled: false };
+    const lane: Lane = this.lanes.get(query) ?? { query, waiting: [], inFlight: 0, shared: 0, isScheduled: false };
     this.lanes.set(query, lane);
     const key = orderKeyOf(job);
     const previous = key === undefined ? undefined : this.lastWithKey.get(key);
@@ -96,7 +96,7 @@ export class JobBatches {
     lane.isScheduled = true;
     this.link.system.soon(() => {
       lane.isScheduled = false;
-      while (lane.waiting.length > Math.min(lane.inFlight, 1) && lane.inFlight < libraryLimits.batchesInFlightMax) {
+      while (lane.waiting.length > Math.min(lane.shared, 1) && lane.inFlight < libraryLimits.batchesInFlightMax) {
         void this.send(lane, lane.waiting.shift() as Batch);
       }
       if (lane.inFlight === 0) this.lanes.delete(lane.query);
@@ -106,6 +106,7 @@ export class JobBatches {
   private async send(lane: Lane, batch: Batch): Promise<void> {
     const { entries, earlier } = batch;
     lane.inFlight++;
+    lane.shared += Number(entries.length > 1);
     try {
       for (const done of earlier) {
         const obstacle = await done;
@@ -119,6 +120,7 @@ export class JobBatches {
       if (outage !== undefined) shedBacklog(lane, outage);
     }
     lane.inFlight--;
+    lane.shared -= Number(entries.length > 1);
     this.schedule(lane);
   }
 

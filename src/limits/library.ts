@@ -4,7 +4,7 @@ export const libraryLimits = {
   /** How long a call keeps retrying by default. */
   retryForMs: 15_000,
   socketsPerServerMax: 64,
-  /** How many batches can be in flight at once. While any batch is in flight, the next batch is sent only once it is full. */
+  /** How many batches can be in flight at once. While one with several jobs is, the next is sent only once it is full. */
   batchesInFlightMax: 4,
   /** `enqueueMany` sends this many jobs before it checks for failures. */
   sliceJobs: 4_096,

@@ -466,6 +466,20 @@ test("a chunk that waited for room behind a failure of its list never goes, and 
   assert.equal((await next).at(-1)?.done, true);
 });
 
+test("the refusal of a line doesn't call its declared type unknown", async () => {
+  const { api } = await face();
+  const [first] = await send(api, '{"job_type":"new","priority":"urgent"}', "?if_exists=keep&declare_type=true");
+  assert.match(JSON.stringify(first), /^(?!.*unknown job type).*priority/);
+});
+
+test("the refusal of a whole list has its reason", async () => {
+  const { api, backend } = await gatedFace();
+  const sending = send(api, jobs(2).join("\n"), "?if_exists=keep");
+  await until("the core has the jobs", () => backend.held.length === 1);
+  backend.held[0]?.open(new PawlError("unauthorized", "this token is unknown, expired or revoked"));
+  assert.match(JSON.stringify(await sending), /"reason":"bad_token"/);
+});
+
 test("the document shows the lines of a list and of its answer", async () => {
   const { api } = await face();
   const { paths } = (await ask(api, "GET", "/api/v1/openapi.json")).json();

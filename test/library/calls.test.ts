@@ -20,19 +20,22 @@ test("ids and group labels match the vectors that Python uses", async () => {
   for (const { then, payloads, label } of vectors.groups) assert.equal(await groupLabel(then, payloads), label);
 });
 
-test("a lone call leaves at once, later ones share a batch, and each keeps its outcome", async () => {
+test("a lone call leaves at once and holds up no other, those behind a batch share the next, and each keeps its outcome", async () => {
   const cluster = new Scripted();
   const calls = [ended(cluster.pawl.enqueue(mail, 0))];
   const lone = await cluster.one();
   assert.deepEqual([lone.path, lone.headers["idempotency-key"]], ["/api/v1/jobs?if_exists=keep&declare_type=true", undefined]);
   assert.match(String(lone.lines[0]?.["job_id"]), /^\w{8}-\w{4}-7\w{3}-[89ab]\w{3}-\w{12}$/);
+  calls.push(ended(cluster.pawl.enqueue(mail, 0)), ended(cluster.pawl.enqueue(mail, 0)));
+  const batch = await cluster.one();
   for (const key of [1, 2]) {
     calls.push(ended(cluster.pawl.enqueue(mail, key, { key })));
     assert.deepEqual(await cluster.sent(), []);
   }
-  lone.reply({ status: "submitted" });
+  batch.reply({ line: 1, status: "submitted" }, { line: 2, status: "submitted" }, { done: true });
   (await cluster.one()).reply({ line: 1, error: { code: "capacity" } }, { line: 2, status: "kept" }, { done: true });
-  assert.deepEqual(await Promise.all(calls), ["submitted", "capacity rejected", "kept"]);
+  lone.reply({ status: "submitted" });
+  assert.deepEqual(await Promise.all(calls), ["submitted", "submitted", "submitted", "capacity rejected", "kept"]);
 });
 
 test("a batch of sets outlasts an election unchanged, and a refusal after a lost try is unknown", async () => {

@@ -30,6 +30,7 @@ const CUT_SHORT: Readonly<Record<string, Work>> = {
     const derived = AbortSignal.any([signal]);
     return outlast().then(() => derived.aborted);
   },
+  "derives a signal afterward": (signal, outlast) => outlast().then(() => AbortSignal.any([signal]).aborted),
 };
 
 for (const [cases, expected] of [

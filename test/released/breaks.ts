@@ -16,6 +16,7 @@ export type Break = {
 
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
+  { step: "They need Node.js 26", edit: { file: "test/example/workspace.ts", was: "20.20.2", now: "26.15.1" } },
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=6", now: "max_state_version=7" } },
   { step: "refused without a placement", edit: { file: "README.md", was: "import - --dry-run", now: "import - --dry-run --one-node" } },
   { step: "ran as another user", edit: { file: "docs/import.md", was: "import timers.txt", now: "import timers.txt --run-as root" } },

@@ -76,7 +76,8 @@ for (const version of older) {
     await succeed(a, ["resync", "--config", c.configFile, "--discard"]);
     await startAll([c], root);
     await assertWhole(cluster, cluster.nodes, NEWEST_STATE_VERSION);
-    assert.doesNotMatch(`${c.process?.stdout}${c.process?.stderr}`, /installed a snapshot/);
+    // The release itself may have cut off the cluster's first few entries.
+    assert.doesNotMatch(`${c.process?.stdout}${c.process?.stderr}`, /installed a snapshot at index \d\d/);
   });
 
   test(`a backup of version ${version} is restored to three members`, async (t) => {

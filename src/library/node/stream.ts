@@ -140,7 +140,8 @@ export class MemberStream {
     if (this.timer === undefined) return;
     this.timer.cancel();
     this.timer = undefined;
-    this.state = this.state === "opening" ? "refused" : "retired";
+    // A server that is restarting hasn't refused the upgrade.
+    this.state = this.state === "opening" && (error as NodeJS.ErrnoException).code !== "ECONNREFUSED" ? "refused" : "retired";
     for (const id of this.open.keys()) this.fail(id, error);
     this.webSocket.terminate();
   }

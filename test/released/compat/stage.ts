@@ -34,6 +34,7 @@ export function layOutStage(stage: string, release: string, libraries: string): 
   copy(release, ...TESTS, "bench/ports.ts", "docs", "README.md", "clients/node");
   copy(libraries, "dist", "package.json", "bin/package.json", "bin/process.json", "clients/python");
   link(libraries, "node_modules");
+  symlinkSync(join(release, "node_modules"), join(stage, "test/node_modules"));
   link(libraries, "bin/library.mjs");
   link(root, "bin/pawl");
   // Otherwise `npm pack` would try to build dist/ again.
