@@ -157,7 +157,9 @@ export class Remote {
     if (isNeeded) await shell.upload(uploads.program, bytes, "755");
     const installer = isNeeded ? uploads.program : "pawl";
     const wanted = await this.buildOf(installer);
-    if (wanted === undefined) throw this.refusal("the executable doesn't run there; build it for that machine's processor and C library");
+    if (wanted === undefined) {
+      throw this.refusal("the executable doesn't run there; install libatomic, or build it for that machine's processor and C library");
+    }
     if (wanted.stateVersion < OLDEST_SERVED_STATE_VERSION) {
       throw this.refusal(`its folder has Pawl ${wanted.version}; deploy that with the \`pawl\` of ${OLDEST_SERVED_RELEASE}`);
     }

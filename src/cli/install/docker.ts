@@ -20,6 +20,7 @@ export function dockerForm(): ServiceFile {
 const stages = (executable: string): string => `
 # The image contains only the executable and its libraries, not even a shell. To run shell jobs, build your own image.
 FROM debian:12-slim AS system
+RUN dpkg -s libatomic1 > /dev/null 2>&1 || (apt-get update && apt-get install -y --no-install-recommends libatomic1)
 COPY ${executable} /image/usr/local/bin/pawl
 RUN chmod 755 /image/usr/local/bin/pawl \\
   && ldd /image/usr/local/bin/pawl | grep -o '/[^ ]*' | xargs cp --parents --dereference --target-directory=/image \\
