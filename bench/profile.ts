@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import settings from "../bin/process.json" with { type: "json" };
 import { Ticking } from "./ticking.ts";
 import { watch } from "./window.ts";
 import type { Window } from "./window.ts";
@@ -51,7 +52,8 @@ type Profiled = { readonly window: Window; readonly costs: readonly Cost[] };
 export async function profiled(perSecond: number, seconds: number, count: 1 | 3 = 3): Promise<Profiled> {
   const folder = mkdtempSync(join(tmpdir(), "pawl-profile-"));
   try {
-    const env = { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${folder}` };
+    // With these settings, the launcher doesn't replace its process, which a pending signal of the profiler would then kill.
+    const env = { ...settings.environment, NODE_OPTIONS: `${settings.flags.join(" ")} --cpu-prof --cpu-prof-dir=${folder}` };
     const { window, endMs } = await Ticking.with({ nodes: count, env }, perSecond, seconds * 1000, async ({ cluster, nodes }) => {
       return { window: await watch(cluster, nodes, seconds), endMs: performance.now() };
     });
