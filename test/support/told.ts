@@ -10,6 +10,8 @@ import { coreMetrics } from "../../src/cluster/figures/metrics.ts";
 import { FaceMetrics } from "../../src/threads/facemetrics.ts";
 import { realSystem } from "../../src/system.ts";
 import { ThreadMetrics } from "../../src/threads/threadmetrics.ts";
+import { connectionMetrics } from "../../src/api/http/client-connections.ts";
+import { LibraryStreams } from "../../src/api/stream/sockets.ts";
 import { Alone } from "./alone.ts";
 
 /** In the order of `/metrics`. */
@@ -24,7 +26,8 @@ export async function toldMetrics(): Promise<string> {
     });
     const refusals = new Refusals(realSystem, () => undefined);
     const access = refusals.text() + companyMetrics({ ok: 0 });
-    return coreMetrics(core) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access;
+    const api = new LibraryStreams({ routes: [] } as never).metrics() + connectionMetrics({ open: 0, busy: 0, max: 1, evicted: 0 });
+    return coreMetrics(core) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access + api;
   } finally {
     rmSync(dataDir, { recursive: true });
   }

@@ -1,9 +1,6 @@
 // Gives each attempt a span, whose parent is the span that enqueued the job.
 
-import { context, propagation, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { W3CTraceContextPropagator } from "@opentelemetry/core";
-import { ConsoleSpanExporter, SimpleSpanProcessor, TracerProvider, type SpanExporter } from "@opentelemetry/sdk-trace";
+import { propagation, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import type { AroundHook } from "pawl-jobs";
 
 export const around: AroundHook = ({ jobType, traceparent }, next) => {
@@ -14,10 +11,3 @@ export const around: AroundHook = ({ jobType, traceparent }, next) => {
       .finally(() => span.end()),
   );
 };
-
-/** Prints spans if PRINT_SPANS is set. A real application would send them to its collector. */
-export function startTracing(exporter: SpanExporter | undefined = process.env.PRINT_SPANS ? new ConsoleSpanExporter() : undefined): void {
-  trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: exporter ? [new SimpleSpanProcessor({ exporter })] : [] }));
-  context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
-  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
-}

@@ -2,7 +2,7 @@
 
 import { connect } from "pawl-jobs";
 import { buildApp } from "./app.ts";
-import { startTracing } from "./tracing.ts";
+import { startTracing } from "./start-tracing.ts";
 
 startTracing();
 const app = await buildApp(connect({ namespace: "shop" }));

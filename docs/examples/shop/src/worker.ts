@@ -3,7 +3,8 @@
 import { connect } from "pawl-jobs";
 import { jobs } from "./jobs.ts";
 import { declareSchedules } from "./schedules.ts";
-import { around, startTracing } from "./tracing.ts";
+import { startTracing } from "./start-tracing.ts";
+import { around } from "./tracing.ts";
 
 startTracing();
 const pawl = connect({ namespace: "shop", around });

@@ -5,7 +5,8 @@ import { expect, test, vi } from "vitest";
 import { buildApp } from "../src/app.ts";
 import { jobs } from "../src/jobs.ts";
 import { sendEmail } from "../src/services.ts";
-import { around, startTracing } from "../src/tracing.ts";
+import { startTracing } from "../src/start-tracing.ts";
+import { around } from "../src/tracing.ts";
 
 vi.mock("../src/services.ts");
 
