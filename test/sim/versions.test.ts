@@ -87,6 +87,8 @@ function novel(name: string): Change {
 
 test("H14: while one member is older, what it would not understand is refused at the node that is asked, and goes no further", async () => {
   const simulation = await begun(47, released);
+  // Their jobs could fill the table.
+  simulation.callers.stop();
   const { nodes, network } = simulation;
   const olderThanAsked: string[] = [];
   const send = network.send.bind(network);
