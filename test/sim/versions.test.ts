@@ -87,8 +87,6 @@ function novel(name: string): Change {
 
 test("H14: while one member is older, what it would not understand is refused at the node that is asked, and goes no further", async () => {
   const simulation = await begun(47, released);
-  // Their jobs could fill the table.
-  simulation.callers.stop();
   const { nodes, network } = simulation;
   const olderThanAsked: string[] = [];
   const send = network.send.bind(network);
@@ -103,7 +101,8 @@ test("H14: while one member is older, what it would not understand is refused at
     }
     await restart(simulation, node, withNovelty);
   }
-  for (const node of nodes) assert.equal(await simulation.askedAt(node, 500, novel(node.id)), "submitted");
+  // The simulated callers may have filled the table. Only a job that has passed the version's check learns that.
+  for (const node of nodes) assert.match(await simulation.askedAt(node, 500, novel(node.id)), /^(?:submitted|capacity)$/);
   assert.deepEqual(olderThanAsked, []);
 });
 
