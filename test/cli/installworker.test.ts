@@ -69,13 +69,14 @@ async function setUp(t: TestContext, like: ConstructorParameters<typeof FakeMach
 
 test("a worker service is installed, is unchanged by a second run, and restarts for new flags or a new token", async (t) => {
   const { machine, server, install, text } = await setUp(t);
-  const flags = { shell: true, tags: ["a", "b"], graceMs: 600_000 };
+  const flags = { shell: true, http: false, tags: ["a", "b"], graceMs: 600_000 };
   assert.match(await install(flags), /^Installed and started the worker .*\nShell jobs run as the user pawl-jobs\.\n.* has joined/);
   assert.deepEqual(parseEnvFile(text(places.workerOptions)), {
     PAWL_SERVER: server,
     PAWL_WORKER_NAME: machine.nodeId,
     PAWL_WORKER_TAGS: "a,b",
     PAWL_WORKER_SHELL_USER: "pawl-jobs",
+    PAWL_WORKER_HTTP: "false",
     PAWL_WORKER_GRACE: "600s",
   });
   assert.deepEqual([text(places.program), statSync(machine.path(places.workerToken)).mode & 0o777], ["the program", 0o600]);
@@ -90,7 +91,7 @@ test("a worker service is installed, is unchanged by a second run, and restarts 
   );
   assert.equal(text(places.workerToken), `${GOOD}2\n`);
   await install();
-  assert.doesNotMatch(text(places.workerOptions), /TAGS|SHELL/);
+  assert.doesNotMatch(text(places.workerOptions), /TAGS|SHELL|HTTP/);
   assert.match(text(places.unit), /^TimeoutStopSec=55$[^]*^ProtectSystem=strict/m);
   machine.put(places.unit, `${text(places.unit)}# mine\n`);
   assert.match(await install({ slots: 2 }), /Kept your changes/);

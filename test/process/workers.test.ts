@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Client, Execution, NewJob } from "../../src/client/index.ts";
 import { createWorker } from "../../src/workernode.ts";
-import { layOut, Pawl, TOKEN, until } from "../support/processes.ts";
+import { layOut, Pawl, TOKEN, until, type RealNode } from "../support/processes.ts";
 
 const SLOW_JOBS = 20;
 
@@ -125,4 +125,19 @@ test("workers take work, survive the loss of their member, and stop cleanly", as
     return run?.status === "running" ? undefined : run;
   });
   assert.ok(["queued", "retrying"].includes(left.status), left.status);
+});
+
+test("a worker takes HTTP jobs unless a flag or an environment variable turns them off", async (t) => {
+  const { nodes, client } = await layOut(t, ["a"]);
+  const node = nodes[0] as RealNode;
+  node.start();
+  await node.ready();
+  const workers = { flag: [["--no-http"], {}], usual: [[], {}], variable: [[], { PAWL_WORKER_HTTP: "false" }] } as const;
+  for (const [name, [flags, env]] of Object.entries(workers)) {
+    const worker = new Pawl(["worker", "--join", node.api, "--name", name, "--shell", ...flags], { PAWL_TOKEN: TOKEN, ...env });
+    t.after(() => worker.kill("SIGKILL"));
+  }
+  await until("all have told their types", 30_000, async () => (await client.nodes.list()).filter(({ types }) => types).length === 4);
+  const taking = (await client.nodes.list()).filter(({ types }) => types?.includes("http"));
+  assert.deepEqual(taking.map(({ node_id: id }) => id).sort(), ["a", "usual"]);
 });

@@ -44,6 +44,7 @@ type Flags = GlobalOptions & {
   readonly kubernetesStartTimeout?: string;
   readonly kubeconfig?: string;
   readonly plugins?: string;
+  readonly http?: boolean | undefined;
   readonly httpAllowAddresses?: string;
   readonly grace?: string;
   readonly lostAfter?: string;
@@ -67,6 +68,7 @@ function withFlags(command: Command, defaultName: string): Command {
     .option("--container-mounts <folders>", "folders or /volume:NAME that jobs can mount, comma separated (PAWL_WORKER_CONTAINER_MOUNTS)")
     .option("--container-capabilities <names>", "capabilities that containers get, like CHOWN,SETUID (PAWL_WORKER_CONTAINER_CAPABILITIES)")
     .option("--plugins <list>", "plugin modules by job type, like resize=./resize.js,crop=./crop.js (PAWL_WORKER_PLUGINS)")
+    .option("--no-http", "don't run HTTP jobs (PAWL_WORKER_HTTP=false)")
     .option("--http-allow-addresses <networks>", "private networks that HTTP jobs may call (PAWL_WORKER_HTTP_ALLOW_ADDRESSES)")
     .option("--grace <duration>", "how long runs get to finish at shutdown; 20s by default (PAWL_WORKER_GRACE)")
     .option("--lost-after <duration>", "reassign its runs if it's silent this long, 15s (the default) to 1h (PAWL_WORKER_LOST_AFTER)");
@@ -274,16 +276,17 @@ function withEnv(flags: Flags, { env }: Context["io"]): Flags {
       return value === undefined ? [] : [[name, value]];
     }),
   );
-  const isOn = (name: "shell" | "container" | "kubernetes"): boolean | undefined => {
-    const text = variable(name);
-    if (flags[name] === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
+  const isOn = (name: "shell" | "container" | "kubernetes" | "http"): boolean | undefined => {
+    // Commander sets `http` to true without `--no-http`.
+    const [given, text] = [name === "http" && flags.http ? undefined : flags[name], variable(name)];
+    if (given === undefined && text !== undefined && !["1", "true", "0", "false"].includes(text)) {
       throw new PawlError("config", `PAWL_WORKER_${name.toUpperCase()}: expected true or false, got ${JSON.stringify(text)}`);
     }
-    return flags[name] ?? (text === undefined ? undefined : ["1", "true"].includes(text));
+    return given ?? (text === undefined ? undefined : ["1", "true"].includes(text));
   };
   const implied = (user: string | undefined): true | undefined => (user === undefined ? undefined : true);
   const shell = flags.shell ?? implied(flags.shellUser) ?? isOn("shell") ?? implied(variable("shellUser"));
-  return { ...flags, ...found, shell, container: isOn("container"), kubernetes: isOn("kubernetes") };
+  return { ...flags, ...found, shell, http: isOn("http"), container: isOn("container"), kubernetes: isOn("kubernetes") };
 }
 
 function optionsOf(flags: Flags): Omit<WorkerOptions, "servers"> {
@@ -303,6 +306,7 @@ function optionsOf(flags: Flags): Omit<WorkerOptions, "servers"> {
     memoryMb: parseCount(flags.memory, "--memory"),
     tags: parseList(tags),
     namespaces: parseList(namespaces),
+    http: flags.http,
     httpAllowAddresses: parseList(httpAllowAddresses),
     plugins: parseList(flags.plugins).map(parsePlugin),
     graceMs: grace === undefined ? undefined : typedDuration(grace, "--grace"),

@@ -111,6 +111,7 @@ function optionsText(worker: ServiceWorker, socket: string | undefined, machine:
     CONTAINER_SOCKET: socket,
     CONTAINER_CAPABILITIES: typeof container === "object" ? container.capabilities : undefined,
     CONTAINER_MOUNTS: mounts?.map((path) => pathFrom(".", path)),
+    HTTP: worker.http === false ? "false" : undefined,
     HTTP_ALLOW_ADDRESSES: worker.httpAllowAddresses,
     PLUGINS: plugins.map(({ type, module }) => `${type}=${resolvePluginPath(module, machine)}`),
     GRACE: duration(worker.graceMs),
