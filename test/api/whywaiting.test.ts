@@ -357,3 +357,18 @@ test("a 503 that used no attempt isn't called a failed one", async () => {
   cluster.result(cluster.only("hook"), "unsent", NOON + HOUR, "HTTP 503");
   assert.match((await cluster.why("hook"))[0], /Its target is unavailable, which used no attempt: HTTP 503/);
 });
+
+test("a job that waits for a slot is told the setting of the nodes that can run its type", async () => {
+  const advice = async (jobType: string): Promise<string> => {
+    const cluster = new Cluster();
+    const session = cluster.worker("busy", { types: [jobType] });
+    const part = { jobType, placement: { tags: ["gpu"], mode: "all" } } as const;
+    for (const jobId of ["b1", "b2", "b3", "b4", "last"]) cluster.oneShot(jobId, part);
+    for (const jobId of ["b1", "b2", "b3", "b4"]) cluster.fire(jobId, 0, session);
+    const [text, next] = await cluster.why("last");
+    assert.match(text, /no free slot/);
+    return next;
+  };
+  assert.match(await advice("notify"), /; `concurrency` sets how many runs a library's worker takes at once/);
+  assert.match(await advice("shell"), /; `worker.slots` sets how many runs a member takes at once, and `--slots` does for a worker$/);
+});

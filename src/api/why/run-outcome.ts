@@ -1,6 +1,7 @@
 // Explains the outcome or current status of a run.
 
 import { advice } from "../../base/values.ts";
+import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
@@ -280,13 +281,20 @@ function ownStep({ jobId, waitingFor }: Facts["job"]): string {
   return `${advice`job history ${jobId}`} shows what is running; \`pawl execution cancel\` stops a run`;
 }
 
+function slotStep({ spec }: Facts["job"]): string {
+  const setting = BUILT_IN_TYPES.has(spec.class.jobType)
+    ? "`worker.slots` sets how many runs a member takes at once, and `--slots` does for a worker"
+    : "`concurrency` sets how many runs a library's worker takes at once; other nodes call it slots";
+  return `\`pawl top\` shows what is running; ${setting}`;
+}
+
 const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: ExecutionView["pod"]) => string>> = {
   self: ownStep,
   key: () => "`pawl execution ls --status running` shows what is running; `pawl execution cancel` stops a run that holds the key",
   queue: (job) => `${advice`queue set ${queueOf(job)} --max-concurrent N`} changes the concurrency limit`,
   rate: (job) => `${advice`queue set ${queueOf(job)} --rate RATE`} changes the rate limit`,
   paused: (job) => `${advice`queue resume ${queueOf(job)}`} or \`pawl cluster resume\` ends the pause`,
-  slot: () => "`pawl top` shows what is running; `worker.slots` sets how many runs a node takes at once",
+  slot: slotStep,
   steps: () => "`pawl namespace ls` shows who uses the room; `pawl namespace set` changes a namespace's limits",
   placement: () => SEE_NODES,
   capacity: () => "`pawl execution ls --status retrying` shows runs that take up room; the job starts when some have ended",
