@@ -122,7 +122,7 @@ function tuneForLowMemory(): void {
   const { MALLOC_ARENA_MAX: arenas } = process.env;
   if (process.platform !== "linux" || arenas !== undefined) return;
   const env = { ...process.env, MALLOC_ARENA_MAX: "1", MALLOC_MMAP_THRESHOLD_: "32768" };
-  process.execve?.(process.execPath, [process.execPath, ...process.argv.slice(2)], env);
+  process.execve!(process.execPath, [process.execPath, ...process.argv.slice(2)], env);
 }
 
 if (isMainThread) tuneForLowMemory();

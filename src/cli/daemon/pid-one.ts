@@ -25,8 +25,8 @@ export function underShell(program: readonly string[]): readonly string[] {
   return [SHELL, "-c", SCRIPT, "pawl", ...program];
 }
 
-/** If this process is PID 1, execs a shell and never returns. Does nothing without /bin/sh or process.execve. */
+/** If this process is PID 1, execs a shell and never returns. Does nothing without /bin/sh. */
 export function leaveFirstProcess(): void {
-  if (process.pid !== 1 || process.execve === undefined || !existsSync(SHELL)) return;
-  process.execve(SHELL, underShell([process.execPath, ...ownArguments()]), process.env);
+  if (process.pid !== 1 || !existsSync(SHELL)) return;
+  process.execve!(SHELL, underShell([process.execPath, ...ownArguments()]), process.env);
 }
