@@ -40,7 +40,7 @@ export type ErrorCode =
 export type ErrorReason =
   | "job_exists" | "no_such_job" | "nothing_to_redrive" | "needs_steps" | "needs_fresh" | "needs_retry" | "needs_force" | "needs_restart"
   | "needs_adoption" | "needs_deletion" | "empty_update" | "malformed_execution_id" | "unknown_field" | "unknown_route" | "bodies_missing"
-  | "read_unconfirmed" | "bad_token" | "being_cancelled";
+  | "read_unconfirmed" | "bad_token" | "being_cancelled" | "still_running";
 
 /** What is known of a change that was not acknowledged: nothing happened and never will, or nobody can tell. */
 export type Outcome = "rejected" | "unknown";

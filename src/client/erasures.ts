@@ -1,5 +1,6 @@
 // Client calls for erasures.
 
+import { erasureLimits } from "../limits/erasure.ts";
 import type { Erased, EraseRequest, PendingErasure } from "../protocol/erasures.ts";
 import type { ClientCall } from "./caller.ts";
 
@@ -10,21 +11,42 @@ export type EraseSelection = { readonly [Name in Exclude<keyof EraseRequest, "cu
 /** `erasure_id` is that of the last page that had one. */
 export type EraseOutcome = Pick<Erased, "erased" | "refused" | "erasure_id" | "wipe_id" | "left" | "warnings" | "dry_run">;
 
+/** Waits a while for a cancelled job's attempt or hook, and returns whether the erasure should try again. */
+export type AwaitJob = (jobId: string) => Promise<boolean>;
+
 export type ErasureCalls = {
   /** Erases one finished job, or all that a selection matches. It is complete only if `refused`, `left` and `warnings` are empty. */
-  start(selection: EraseSelection): Promise<EraseOutcome>;
+  start(selection: EraseSelection, awaitJob?: AwaitJob): Promise<EraseOutcome>;
   /** The erasures that some member has yet to wipe from its disk. */
   list(): Promise<PendingErasure[]>;
 };
 
 export function erasureCalls(json: Json): ErasureCalls {
-  return { start: (selection) => eraseAll(json, selection), list: () => json({ method: "GET", path: PATH }) };
+  return { start: (selection, awaitJob) => eraseAll(json, selection, awaitJob), list: () => json({ method: "GET", path: PATH }) };
 }
 
-export async function eraseAll(json: Json, selection: EraseSelection): Promise<EraseOutcome> {
-  const [erased, refused] = [new Set<string>(), new Map<string, Erased["refused"][number]>()];
+export function runningIn({ refused }: Pick<EraseOutcome, "refused">): string | undefined {
+  return refused.find(({ reason }) => reason === "still_running")?.job_id;
+}
+
+/** With `cancel`, it goes on until a pass finds nothing, because an attempt can add a job behind the pass that sees it end. */
+export async function eraseAll(json: Json, selection: EraseSelection, awaitJob?: AwaitJob): Promise<EraseOutcome> {
+  const erased = new Set<string>();
+  for (let repeats = 0, id: number | null = null; ;) {
+    const before = erased.size;
+    const outcome = await erasePages(json, selection, erased, id);
+    if (selection.cancel !== true || selection.dry_run === true) return outcome;
+    const running = runningIn(outcome);
+    const goesOn = running === undefined ? erased.size > before && repeats++ < erasureLimits.triesMax : await awaitJob?.(running);
+    if (goesOn !== true) return outcome;
+    id = outcome.erasure_id;
+  }
+}
+
+async function erasePages(json: Json, selection: EraseSelection, erased: Set<string>, earlierId: number | null): Promise<EraseOutcome> {
+  const refused = new Map<string, Erased["refused"][number]>();
   const [left, warnings] = [new Map<string, NonNullable<Erased["left"]>[number]>(), new Set<string>()];
-  for (let cursor: string | undefined, id: number | null = null; ;) {
+  for (let cursor: string | undefined, id = earlierId; ;) {
     const page: Erased = await json({ method: "POST", path: PATH, body: { ...selection, cursor }, change: true });
     for (const jobId of page.erased) {
       erased.add(jobId);

@@ -21,7 +21,7 @@ export type ErasurePlan = {
   readonly jobId: string;
   readonly namespace: string | undefined;
   readonly jobs: readonly ErasedJob[];
-  readonly refusal?: { readonly code: ErrorCode; readonly message: string };
+  readonly refusal?: { readonly code: ErrorCode; readonly message: string; readonly reason?: "still_running" };
   /** Why the erasure will be incomplete. */
   readonly warning?: string | undefined;
 };
@@ -43,12 +43,15 @@ export type ErasureScope = {
   readonly tracesFrom?: number | undefined;
   readonly isThorough: boolean;
   readonly isDryRun: boolean;
+  readonly cancels?: boolean | undefined;
 };
 
 export type ErasurePlans = {
   readonly plans: readonly ErasurePlan[];
   /** The plans are only some of the relatives, so the same page must be asked for again. */
   readonly isCut?: boolean;
+  /** With `cancels`: the unfinished jobs, in the order in which to cancel them. */
+  readonly unfinished?: readonly string[];
   readonly left?: readonly { readonly jobId: string; readonly reason: Relation | "reused" }[];
   readonly traces?: readonly Trace[];
   readonly warnings?: readonly string[];

@@ -88,7 +88,7 @@ export function createConnection(
       }),
     wake: (...given: readonly unknown[]) => wake(changes, inOrder, given),
     signal: (...given: readonly unknown[]) => life.call(() => signalInOrder(link, ordered, given)),
-    erase: (...given: readonly unknown[]) => erase(link, life, given, inOrder),
+    erase: (...given: readonly unknown[]) => erase({ link, life, outcomes, inOrder }, given),
     group: (job, key, options) => groupHandle({ link, result, inOrder }, job, key, options),
     jobs: (...given: readonly JobDefinition[]) => jobsHandle(link, scopeOf(given), life),
     queue: (name) => queueInOrder(link, life, ordered, name),

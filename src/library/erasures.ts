@@ -1,32 +1,68 @@
-// Implements `pawl.erase`.
+// Implements `pawl.erase`, and an outbox's.
 
+import { durationMsOf } from "../base/duration-option.ts";
+import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
-import { eraseAll, type EraseSelection } from "../client/erasures.ts";
+import { eraseAll, type AwaitJob, type EraseOutcome, type EraseSelection } from "../client/erasures.ts";
+import { erasureLimits } from "../limits/erasure.ts";
+import { libraryLimits } from "../limits/library.ts";
 import { erasureGaps, firstGaps } from "../protocol/erasure-gaps.ts";
 import { checkNames, checkNoMore, ErasureIncomplete, flagIn, invalid } from "./errors.ts";
 import { splitArguments } from "./ids.ts";
 import type { Lifetime } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
+import { waitForResult, type OutcomeSource } from "./outcomes.ts";
 import type { ErasedJobs, EraseOptions } from "./retention-types.ts";
 import type { JobKey } from "./types.ts";
 
-type InOrder = (job: unknown, key: JobKey | undefined, send: (id: string) => Promise<ErasedJobs>) => Promise<ErasedJobs>;
+type ErasureParts = {
+  readonly link: ClusterLink;
+  readonly life: Lifetime;
+  readonly outcomes: OutcomeSource;
+  /** Finds the id of a single job, and waits for the earlier calls about it. */
+  readonly inOrder: (job: unknown, key: JobKey | undefined, send: (id: string) => Promise<ErasedJobs>) => Promise<ErasedJobs>;
+};
 
-/** `inOrder` finds the id of a single job, and waits for the earlier calls about it. */
-export async function erase(link: ClusterLink, life: Lifetime, given: readonly unknown[], inOrder: InOrder): Promise<ErasedJobs> {
+export async function erase(parts: ErasureParts, given: readonly unknown[]): Promise<ErasedJobs> {
+  const { link, life, inOrder } = parts;
   const [job, key, options = {}] = splitArguments("erase", given);
   const { label, ...beside } = isObject(job) && "label" in job ? job : {};
-  for (const each of [options, beside]) checkNames(each, ["thorough", "dryRun"]);
+  for (const each of [options, beside]) checkNames(each, ["cancel", "timeout", "thorough", "dryRun"]);
   const flag = (name: string): boolean | undefined => flagIn(options, name) || flagIn(beside, name) || undefined;
-  const flags = { thorough: flag("thorough"), dryRun: flag("dryRun") ?? false };
-  if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send(link, { job_id: id }, flags));
+  const flags = { cancel: flag("cancel"), thorough: flag("thorough"), dry_run: flag("dryRun") ?? false };
+  const { timeout }: EraseOptions = { ...beside, ...(options as object) };
+  if (timeout !== undefined && !flags.cancel) throw invalid("timeout", "needs cancel: true");
+  const awaitJob = jobWaiter(parts, durationMsOf(timeout ?? erasureLimits.attemptsWaitMs, "timeout"));
+  const send = async (selection: EraseSelection): Promise<ErasedJobs> =>
+    erasedJobs(await eraseAll((call) => link.json(call), { ...selection, ...flags }, awaitJob));
+  if (!isObject(job) || !("label" in job)) return inOrder(job, key, (id) => send({ job_id: id }));
   checkNoMore("erase", [key]);
-  if (typeof label !== "string" || !label.includes("=")) throw invalid("label", 'expected a name and a value, like "user=42"');
-  return life.call(async () => send(link, { label, namespace: await link.namespace() }, flags));
+  checkLabel(label);
+  return life.call(async () => send({ label, namespace: await link.namespace() }));
 }
 
-async function send(link: ClusterLink, selection: EraseSelection, options: EraseOptions): Promise<ErasedJobs> {
-  const outcome = await eraseAll((call) => link.json(call), { ...selection, thorough: options.thorough, dry_run: options.dryRun });
+export function checkLabel(label: unknown): asserts label is string {
+  if (typeof label !== "string" || !label.includes("=")) throw invalid("label", 'expected a name and a value, like "user=42"');
+}
+
+/** Waits as `result()` does, which also runs what is due in a test. It adds up its waits, because a test's clock stands still. */
+function jobWaiter({ link, life, outcomes }: ErasureParts, timeoutMs: number): AwaitJob {
+  let leftMs = timeoutMs;
+  return async (id) => {
+    if (leftMs <= 0 || life.isClosed) return false;
+    const timeout = Math.min(leftMs, erasureLimits.pollMs);
+    const failure = await waitForResult(outcomes, { id }, { timeout }).catch((error: unknown) => error);
+    const isLate = failure instanceof PawlError && failure.code === "timeout";
+    // Any other timeout is a test's, which says that nobody moves its clock.
+    if (isLate && failure.outcome !== "unknown") throw failure;
+    if (!isLate) await link.sleep(libraryLimits.erasurePauseMs);
+    leftMs -= isLate ? timeout : libraryLimits.erasurePauseMs;
+    return true;
+  };
+}
+
+/** Throws if any data stays, except in a dry run. */
+export function erasedJobs(outcome: EraseOutcome): ErasedJobs {
   const { erased, refused, left, warnings } = outcome;
   const jobs = {
     erased,
@@ -35,6 +71,6 @@ async function send(link: ClusterLink, selection: EraseSelection, options: Erase
     ...(warnings && { warnings }),
   };
   const gaps = erasureGaps(outcome, "pass { thorough: true }");
-  if (gaps.length > 0 && !options.dryRun) throw new ErasureIncomplete(`the erasure is incomplete: ${firstGaps(gaps)}`, jobs);
+  if (gaps.length > 0 && !outcome.dry_run) throw new ErasureIncomplete(`the erasure is incomplete: ${firstGaps(gaps)}`, jobs);
   return jobs;
 }

@@ -28,7 +28,7 @@ export type * from "./handler-types.ts";
 export type * from "./job-set-types.ts";
 export type * from "./queue-types.ts";
 export type * from "./schedule-types.ts";
-export type { ErasedJobs, EraseOptions, KeepSettings } from "./retention-types.ts";
+export type * from "./retention-types.ts";
 export type * from "./types.ts";
 
 shareAcrossCopies({ ErasureIncomplete, JobFailed, PawlError });

@@ -17,8 +17,12 @@ export class Lifetime {
     return this.drain.signal;
   }
 
+  get isClosed(): boolean {
+    return this.state === "closed";
+  }
+
   checkOpen(): void {
-    if (this.state === "closed") throw closedError();
+    if (this.isClosed) throw closedError();
   }
 
   async call<T>(start: () => Promise<T>): Promise<T> {

@@ -1,25 +1,28 @@
 // Sends the rows of the table pawl_outbox (docs/outbox.md). A row is deleted only after Pawl has confirmed it, so it may be sent again
 // after a crash. Two rows for the same job are never sent in the same round, so a resent row can't undo a later row.
 // A row that has a later one leaves its job on hold, so the job starts only after its last row (H28i).
+// An erasure has a round to itself, so that a resent one can't take what a later row has added.
 
 import { PawlError, messageOf } from "../base/errors.ts";
 import { isObject, orElse } from "../base/values.ts";
 import { worthRetrying } from "../client/caller.ts";
+import { eraseAll, runningIn, type EraseOutcome, type EraseSelection } from "../client/erasures.ts";
 import { isGatewayRefusal } from "../client/failure.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { JobChanges } from "./changes.ts";
 import { checkDatabase, ignoreIdleErrors, withSenderLock, type RunSql, type SenderLock } from "./databases.ts";
-import { DeferredRows, type DeferrableRow } from "./deferred-rows.ts";
-import { checkNames, hasCode, isBeingCancelled, invalid } from "./errors.ts";
+import { DeferredRows, subjectsOf, type DeferrableRow } from "./deferred-rows.ts";
+import { checkLabel, erasedJobs } from "./erasures.ts";
+import { checkNames, ErasureIncomplete, hasCode, isBeingCancelled, invalid } from "./errors.ts";
 import { orderKeyOf } from "./fields.ts";
 import { referenceOf } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
-import { ascii, type Instructions } from "./outbox.ts";
+import { ascii, ERASURE_ROW, type Instructions } from "./outbox.ts";
 import { isMailboxFull, sendSignal } from "./signals.ts";
 import type { OutboxDatabase, OutboxTotals } from "./types.ts";
 
-/** `text` is null in a row that cancels a job and its dependants. `isFollowed` means that the job has a later row. */
-type Row = DeferrableRow & { readonly text: string | null; isFollowed: boolean };
+/** `isFollowed` means that the job has a later row. */
+type Row = DeferrableRow & { isFollowed: boolean };
 /** `blocked` counts the rows that a proxy has refused on their own. */
 type Round = { readonly count: number; readonly sent: string[]; blocked: number; obstacle?: unknown };
 /** Why each row that Pawl hasn't confirmed failed. */
@@ -91,7 +94,8 @@ export class OutboxSender {
     const round: Round = { count: rows.length, sent: [], blocked: 0 };
     for (const group of concurrentGroups(rows)) {
       const free = group.filter((row) => !this.deferred.holdsBack(row));
-      if (free.length > 0 && round.obstacle === undefined) await this.sendGroup(lock, free, holding, round);
+      if (free[0]?.jobId.startsWith(ERASURE_ROW) === true) await this.sendErasure(lock, free[0], round);
+      else if (free.length > 0 && round.obstacle === undefined) await this.sendGroup(lock, free, holding, round);
     }
     if (this.deferred.isFull) round.obstacle ??= this.deferred.reason;
     if (round.sent.length > 0) await lock.sql(`DELETE FROM pawl_outbox WHERE id IN (${placeholders(round.sent)})`, ...round.sent);
@@ -114,6 +118,42 @@ export class OutboxSender {
       else round.obstacle ??= failure;
       if (isRetried && isBlocked(failure) && failure.code !== "too_large") round.blocked++;
     }
+  }
+
+  private async sendErasure(lock: SenderLock, row: Row, round: Round): Promise<void> {
+    const subjects = new Set<string>();
+    try {
+      const obstacle = await this.tryErasure(lock, row, subjects);
+      if (obstacle === undefined) round.sent.push(row.id);
+      else this.deferred.add(row, new PawlError("conflict", obstacle), subjects);
+    } catch (error) {
+      // Any other conflict means that its jobs kept changing.
+      const isFinal = error instanceof ErasureIncomplete || (isRowsFault(error) && !hasCode(error, "conflict"));
+      if (isFinal) await this.refuse(lock.sql, row, error);
+      else if (isBlocked(error)) this.deferred.add(row, error, subjects);
+      else throw error;
+    }
+  }
+
+  /** Returns what it has to wait for, if anything. `subjects` gets its label and its jobs' ids, since a `set` needn't repeat a label. */
+  private async tryErasure({ sql, whileHeld }: SenderLock, { id, text }: Row, subjects: Set<string>): Promise<string | undefined> {
+    const { job_id: _, ...selection } = parseRow(text ?? "");
+    checkNames(selection, ["label", "namespace", "cancel", "thorough"]);
+    checkLabel(selection["label"]);
+    subjects.add(selection["label"]);
+    const pass = async (more: EraseSelection): Promise<EraseOutcome> => {
+      const outcome = await whileHeld(() => eraseAll((call) => this.link.json(call), { ...selection, ...more }));
+      for (const jobId of [...outcome.erased, ...outcome.refused.map((each) => each.job_id)]) subjects.add(jobId);
+      return outcome;
+    };
+    const { outboxRowsMax } = libraryLimits;
+    const earlier = await sql(`SELECT job_id, job FROM pawl_outbox WHERE error IS NULL AND id < ? LIMIT ${outboxRowsMax}`, id);
+    if (earlier.length > 0) await pass({ dry_run: true });
+    const theirs = earlier.flatMap(({ job_id: jobId, job }) => subjectsOf({ jobId: String(jobId), text: columnText(job) }));
+    if (earlier.length === outboxRowsMax || theirs.some((each) => subjects.has(each as string))) return "it follows a row that waits";
+    const outcome = await pass({});
+    const running = selection["cancel"] === true ? runningIn(outcome) : undefined;
+    return running === undefined ? void erasedJobs(outcome) : `its erasure needs ${running} to end`;
   }
 
   private async sendAll(rows: readonly Row[], holding: JobChanges): Promise<Failures> {
@@ -173,19 +213,22 @@ function placeholders(values: readonly string[]): string {
   return values.map(() => "?").join(", ");
 }
 
-/** Returns the oldest rows, up to the first job that appears twice. With `jobIds`, it looks only at those jobs. */
+/** Returns the oldest rows, up to an erasure or the first job that appears twice. With `jobIds`, it leaves out the other jobs. */
 async function nextRows(sql: RunSql, deferred: readonly string[], jobIds: readonly string[] = []): Promise<Row[]> {
   const { outboxRowsMax } = libraryLimits;
-  const pending = (ids: readonly string[]): string =>
-    `FROM pawl_outbox WHERE error IS NULL${ids.length === 0 ? "" : ` AND job_id IN (${placeholders(ids)})`}`;
+  const pending = (ids: readonly string[], or = ""): string =>
+    `FROM pawl_outbox WHERE error IS NULL${ids.length === 0 ? "" : ` AND (job_id IN (${placeholders(ids)})${or})`}`;
+  const from = pending(jobIds, ` OR job_id LIKE '${ERASURE_ROW}%'`);
   const others = deferred.length === 0 ? "" : ` AND job_id NOT IN (${placeholders(deferred)})`;
-  const page = await sql(`SELECT id, job_id, job ${pending(jobIds)}${others} ORDER BY id LIMIT ${outboxRowsMax}`, ...jobIds, ...deferred);
+  const page = await sql(`SELECT id, job_id, job ${from}${others} ORDER BY id LIMIT ${outboxRowsMax}`, ...jobIds, ...deferred);
   const rows = new Map<string, Row>();
   for (const { id, job_id: jobId, job } of page) {
-    if (rows.has(String(jobId))) break;
+    const isErasure = String(jobId).startsWith(ERASURE_ROW);
+    if (rows.has(String(jobId)) || (isErasure && rows.size > 0)) break;
     const text = columnText(job);
     const order = { keys: orderKeysIn(text ?? ""), hasUpstreams: text?.includes('"depends_on"') === true };
     rows.set(String(jobId), { id: String(id), jobId: String(jobId), text, isFollowed: false, ...order });
+    if (isErasure) return [...rows.values()];
   }
   const markFollowed = (later: typeof page): void => {
     for (const row of later.map(({ job_id: jobId }) => rows.get(String(jobId)))) if (row !== undefined) row.isFollowed = true;

@@ -5,11 +5,13 @@ import { andThen, both, type Eventually } from "../base/eventually.ts";
 import { outboxReceipt } from "../base/outbox-receipts.ts";
 import type { ReplaceParameters, WireJob } from "./changes.ts";
 import { hasOpenTransaction, isBuilder, isOrmPool, sqlOn } from "./databases.ts";
-import { checkNoMore, invalid } from "./errors.ts";
+import { checkLabel } from "./erasures.ts";
+import { checkNames, checkNoMore, flagIn, invalid } from "./errors.ts";
 import { isUnique } from "./fields.ts";
 import { randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { cancelFlags, idFor, prepareJob, prepareSet } from "./prepare.ts";
+import type { OutboxEraser } from "./retention-types.ts";
 import { prepareSignal } from "./signals.ts";
 import type { EnqueueOptions, JobDefinition, JobOutbox, JobReference, OutboxTransaction } from "./types.ts";
 import type { SignalSender } from "./workflow-types.ts";
@@ -23,6 +25,9 @@ export type Instructions = ReplaceParameters & {
   readonly signal?: boolean;
 };
 
+/** How the `job_id` of an erasure's row begins. No job's id has a slash. */
+export const ERASURE_ROW = "erase/";
+
 const UNEXECUTED = "your function returned a query builder, which inserts nothing; return the result of its .execute()";
 const ENDED =
   "ended before its row could be inserted, so there is none. A synchronous transaction needs `namespace` in connect(), a schema that " +
@@ -33,14 +38,14 @@ export function ascii(text: string): string {
   return text.replaceAll(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): JobOutbox & SignalSender {
+export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): JobOutbox & SignalSender & OutboxEraser {
   checkTransaction(transaction);
-  const write = async <T>(preparing: Eventually<T>, rowOf: (prepared: T) => readonly [WireJob, Instructions]): Promise<JobReference> => {
+  const write = async <T>(preparing: Eventually<T>, rowOf: (prepared: T) => readonly [WireJob, Instructions?]): Promise<JobReference> => {
     const wasOpen = hasOpenTransaction(transaction);
     return andThen(preparing, async (prepared) => {
       const [{ job_id: id, ...fields }, pawl] = rowOf(prepared);
       if (wasOpen && !hasOpenTransaction(transaction)) throw invalid("transaction", ENDED);
-      const receipt = pawl.idempotency_key ?? outboxReceipt(link.system.wallMs());
+      const receipt = pawl?.idempotency_key ?? outboxReceipt(link.system.wallMs());
       await insert(transaction, id, ascii(JSON.stringify({ ...fields, pawl })));
       return { id, receipt };
     });
@@ -70,6 +75,15 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
       const { running, final } = cancelFlags(options);
       const pawl = { cancel: true, ...(running && { running }), ...(final && { final }), idempotency_key: randomId(link.system) };
       await write(idFor(link, job, key), (id) => [{ job_id: id }, pawl]);
+    },
+    async erase(jobs, options = {}, ...more: unknown[]) {
+      checkNoMore("erase", more);
+      checkNames(jobs, ["label"], "label");
+      checkNames(options, ["cancel", "thorough"]);
+      const { label } = jobs;
+      checkLabel(label);
+      const flags = { cancel: flagIn(options, "cancel"), thorough: flagIn(options, "thorough") };
+      await write(link.namespace(), (namespace) => [{ job_id: ERASURE_ROW + randomId(link.system), label, namespace, ...flags }]);
     },
   };
 }

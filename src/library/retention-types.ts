@@ -22,8 +22,17 @@ export type ErasedJobs = {
 };
 
 export type EraseOptions = {
+  /** Cancels the unfinished jobs first, and waits for their attempts and hooks. Use it to delete an account. */
+  readonly cancel?: boolean | undefined;
+  /** How long `cancel` waits, before the call rejects with `ErasureIncomplete`. Defaults to "1h". */
+  readonly timeout?: Duration | undefined;
   /** Also erases the jobs' parents and summaries, which may serve other people too. */
   readonly thorough?: boolean | undefined;
   /** Changes nothing, and returns what would be erased, refused and left. */
   readonly dryRun?: boolean | undefined;
+};
+
+export type OutboxEraser = {
+  /** Like `pawl.erase`. It comes after the earlier rows of the jobs with this label, and their later rows wait for it. */
+  erase(jobs: { readonly label: string }, options?: Pick<EraseOptions, "cancel" | "thorough">): Promise<void>;
 };

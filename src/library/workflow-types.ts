@@ -2,6 +2,7 @@
 
 import type { WorkflowFunctions } from "../handler/workflow-types.ts";
 import type { JobHooks, JobOptions } from "./handler-types.ts";
+import type { OutboxEraser } from "./retention-types.ts";
 import type {
   JobContext,
   JobDefinition,
@@ -77,7 +78,7 @@ export type WorkflowCalls = SignalSender & {
     options?: Omit<SignalOptions, "start">,
   ): Promise<JobReference>;
   /** Writes calls to the table `pawl_outbox`, in your transaction. */
-  outbox(transaction: OutboxTransaction): JobOutbox & SignalSender;
+  outbox(transaction: OutboxTransaction): JobOutbox & SignalSender & OutboxEraser;
 };
 
 /** What `defineWorkflow` takes. `retry` and `timeout` apply to each step. */

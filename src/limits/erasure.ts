@@ -33,6 +33,8 @@ export const erasureLimits = {
   logNudges: 10,
   /** How often a request starts again because its jobs changed meanwhile. */
   triesMax: 3,
+  /** How long an erasure waits by default for the attempts and hooks of the jobs that it has cancelled. */
+  attemptsWaitMs: 3_600_000,
   /** How often the leader asks the members how far they have wiped. */
   pollMs: 1_000,
   /** A member's wipe works for this long at a time, and then pauses for as long. */

@@ -24,6 +24,8 @@ export const libraryLimits = {
   /** How often a bulk call asks whether it has finished: while it makes progress, and otherwise. */
   operationPollMs: 50,
   operationIdlePollMs: 500,
+  /** The least time between two passes of an erasure that waits for a job. */
+  erasurePauseMs: 100,
   workerConcurrency: 10,
   workerTickMs: 100,
   workerWaitMaxMs: 20_000,

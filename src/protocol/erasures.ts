@@ -16,6 +16,7 @@ export const eraseRequest = input({
   cursor: given("From the previous response, to go on with the same selection", 2_048),
   now: Type.Optional(Type.Boolean({ description: "Wipe the disks now, instead of gathering erasures for half a day" })),
   thorough: Type.Optional(Type.Boolean({ description: "Also erase the jobs' parents and summaries, which may serve other people too" })),
+  cancel: Type.Optional(Type.Boolean({ description: "Cancel unfinished jobs first. Repeat the erasure while a refusal is still_running" })),
   dry_run: Type.Optional(Type.Boolean({ description: "Change nothing, and respond with what would be erased, refused and left" })),
 });
 

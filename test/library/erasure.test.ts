@@ -214,3 +214,56 @@ test("calls that take an id or a key can be passed to map, whose index is no key
   await assert.rejects(pawl.erase(ids[0] as never, 0), { code: "invalid" });
   assert.deepEqual((await Promise.all(ids.map(pawl.erase))).flatMap(told), ["1", "2"]);
 });
+
+const cancel = { cancel: true };
+
+test("with cancel, one call ends a person's jobs, waits for their attempts and hooks, and takes what those add", async () => {
+  const seen: string[] = [];
+  const slow = defineJob("slow", {
+    async run() {
+      await pawl.delay("10m");
+      await pawl.enqueue(leaf, 1, { key: "added", in: "1d", labels });
+    },
+  });
+  const order = defineWorkflow("order", {
+    run: (_: void, { call }) => call("late", nap).catch(() => seen.push("caught")),
+    onCancel: () => void seen.push("onCancel"),
+  });
+  const nap = defineWorkflow("nap", { run: (_: void, { sleep }) => sleep("long", "30d") });
+  const summary = defineJob("summary", { run: (_payload: unknown) => void seen.push("summary") });
+  await using pawl: TestPawl = await testPawl({ jobs: [leaf, slow, order, nap, summary], now });
+  await pawl.set(leaf, 1, { key: "daily", every: "1d", labels });
+  await pawl.enqueueMany(leaf, [1], { key: "list", in: "1d", labels, then: summary });
+  for (const job of [slow, order]) await pawl.enqueue(job, undefined, { key: job.type, labels });
+  const stranger = await pawl.enqueue(leaf, 1, { in: "1d", labels: { user: "43" } });
+  await pawl.advance("1m");
+  const planned = await pawl.erase({ label }, { ...cancel, dryRun: true });
+  assert.deepEqual([planned.erased.length, planned.refused, (await pawl.jobs().counts()).scheduled], [6, [], 4]);
+  assert.ok(told(await failure(pawl.erase({ label }, { ...cancel, timeout: 0 }))).includes("slow is refused"));
+  const [{ erased }] = await Promise.all([pawl.erase({ label }, cancel), pawl.advance("10m")]);
+  assert.deepEqual(
+    ["added", "slow"].map((key) => erased.map(nameOf).includes(key)),
+    [true, true],
+  );
+  await pawl.advance("2d");
+  assert.deepEqual([seen, await listed(pawl.client.jobs, { label }), await stranger.result()], [["onCancel"], [], undefined]);
+  assert.equal((await pawl.enqueue(leaf, 1, { key: "added", labels })).status, "kept");
+  assert.deepEqual(await pawl.client.operations.list(), [], "an operation would keep the label");
+});
+
+test("with cancel, a job that a stranger's depends on and a failed workflow stay, and one job can be named", async () => {
+  const order = defineWorkflow("order", {
+    retry: { attempts: 1 },
+    run: (_: void, { step }) => step("charge", () => 1).then(() => assert.fail("no stock")),
+    onCancel: () => assert.fail("refunded without a decision"),
+  });
+  await using pawl = await testPawl({ jobs: [leaf, order], now });
+  await pawl.enqueue(order, undefined, { key: "charged", labels });
+  const { id } = await pawl.enqueue(leaf, 1, { key: "first", in: "1d", labels });
+  await pawl.client.jobs.submit({ job_id: "next", job_type: "noop", depends_on: [{ job_id: id }] });
+  await pawl.advance("1m");
+  assert.deepEqual(told(await failure(pawl.erase({ label }, cancel))), ["charged is refused", "first is refused"]);
+  await assert.rejects(pawl.erase(id, cancel), { code: "has_dependants" });
+  assert.deepEqual((await pawl.erase("next", cancel)).erased, ["next"]);
+  await assert.rejects(pawl.erase({ label }, { timeout: 1 }), { field: "timeout" });
+});

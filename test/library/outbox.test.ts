@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import { defineJob } from "../../src/library/index.ts";
+import { defineJob, type JobDefinition } from "../../src/library/index.ts";
 import { libraryLimits } from "../../src/limits/library.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { sized } from "../support/depth.ts";
@@ -15,10 +15,10 @@ function database(): DatabaseSync {
   return db;
 }
 
-async function started() {
+async function started(...others: JobDefinition[]) {
   const ran: string[] = [];
   const note = defineJob("note", { run: (text: string) => (ran.push(text), text) });
-  const pawl = await testPawl({ jobs: [note] });
+  const pawl = await testPawl({ jobs: [note, ...others] });
   const db = database();
   const query = async (sql: string, values: string[]): Promise<unknown> => {
     if (sql === "COMMIT") await pawl.advance("1s");
@@ -226,4 +226,60 @@ test("a sender whose lock has expired sends nothing more", async () => {
   first.reply({});
   assert.deepEqual(await cluster.sent(), []);
   await failed;
+});
+
+test("H50i: an erasure keeps its place among a person's rows, and only theirs wait with it", async (t) => {
+  t.mock.method(console, "warn", () => undefined);
+  const slow = defineJob("slow", { run: (_payload: string): Promise<void> => pawl.delay("10m") });
+  const { pawl, note, db, outbox, send } = await started(slow);
+  const [mine, other] = [
+    { labels: { user: "42" }, in: "1d" },
+    { labels: { user: "43" }, in: "1d" },
+  ];
+  const left = (): unknown[] =>
+    db
+      .prepare("SELECT job_id FROM pawl_outbox")
+      .all()
+      .map((row) => String(row["job_id"]).replace(/\/.*|.*:/, ""));
+  const payloads = async (): Promise<unknown[]> =>
+    (await Array.fromAsync(pawl.jobs().list({ status: "scheduled" }))).map((job) => job.payload).sort();
+  await pawl.enqueue(slow, "running", { key: "running", labels: mine.labels });
+  await pawl.advance("1s");
+  await outbox.set(note, "before", { key: "before", ...mine });
+  await outbox.erase({ label: "user=42" }, { cancel: true });
+  await outbox.set(note, "labelled", { key: "labelled", ...mine });
+  await outbox.set(slow, "unlabelled", { key: "running", in: "1d" });
+  await outbox.set(note, "gone", { key: "gone", ...other });
+  await outbox.erase({ label: "user=43" }, { cancel: true });
+  await outbox.set(note, "other", { key: "other", ...other });
+  await assert.rejects(send(), /row 2 waits: .*default:slow:running/);
+  assert.deepEqual([left(), await payloads()], [["erase", "labelled", "running"], ["other"]]);
+  await pawl.advance("10m");
+  assert.deepEqual([await send(), await payloads()], [{ sent: 3, refused: 0 }, ["labelled", "other", "unlabelled"]]);
+  assert.equal((await pawl.client.jobs.get("default:note:before")).removed, "erased");
+
+  // This row waits for its key, and only the cluster knows whose job that is.
+  await pawl.set(slow, "again", { key: "again", labels: { user: "44" } });
+  await pawl.set(note, "spared", { key: "spared", in: "1d", labels: { user: "44" } });
+  await pawl.advance("1s");
+  await pawl.cancel(slow, "again");
+  await outbox.enqueue(slow, "waits", { key: "again" });
+  await outbox.erase({ label: "user=44" }, { cancel: true });
+  await assert.rejects(send(), { reason: "being_cancelled" });
+  assert.deepEqual([left(), (await payloads()).includes("spared")], [["again", "erase"], true]);
+  await pawl.advance("10m");
+  assert.deepEqual([await send(), (await payloads()).includes("spared")], [{ sent: 2, refused: 0 }, false]);
+});
+
+test("H50i: an erasure that is sent again takes no later job, and one that is incomplete or malformed is refused", async (t) => {
+  t.mock.method(console, "warn", () => undefined);
+  const { pawl, note, db, insert, outbox, send } = await started();
+  await outbox.erase({ label: "user=42" }, { cancel: true });
+  const { id } = await outbox.set(note, "new account", { key: 1, in: "1d", labels: { user: "42" } });
+  db.exec("CREATE TRIGGER crash BEFORE DELETE ON pawl_outbox BEGIN SELECT RAISE(FAIL, 'crashed'); END");
+  await assert.rejects(send(), /crashed/);
+  db.exec("DROP TRIGGER crash");
+  await outbox.erase({ label: "user=42" });
+  for (const job of [null, "{}", '{"label": "user=42", "cancel": true, "job_type": "other"}']) insert("erase/1", job);
+  assert.deepEqual([await send(), (await pawl.status(id)).status], [{ sent: 2, refused: 4 }, "scheduled"]);
 });

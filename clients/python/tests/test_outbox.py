@@ -123,6 +123,57 @@ class OutboxTest(unittest.TestCase):
                 jobs.advance(1)
             self.assertEqual((sorted(ran), jobs.result(moved)), (["new", "old", "refused", "unreadable"], "new"))
 
+    def test_an_erasure_keeps_its_place_and_only_that_persons_rows_wait_with_it(self):
+        jobs, release, note = pawl.Pawl(client, namespace="default"), threading.Event(), pawl.define_job("memo", input=str)
+        slow = pawl.define_job("slow")(lambda _: release.wait(60))
+        worker = jobs.worker([slow])
+        thread = threading.Thread(target=worker.run)
+        thread.start()
+        for cleanup in thread.join, worker.stop, release.set:
+            self.addCleanup(cleanup)
+        running = [jobs.enqueue(slow, "running", key=user, labels={"user": user}) for user in ("42", "44", "45")]
+        until(lambda: all(jobs.status(job).status == "running" for job in running))
+        with self.assertRaisesRegex(pawl.ErasureIncomplete, "still runs"):
+            jobs.erase(label="user=45", cancel=True, timeout=0.1)
+        jobs.cancel(slow, 44)
+        calls, mine, other = jobs.outbox(self.cursor), {"labels": {"user": "42"}, "in_": LATER}, {"labels": {"user": "43"}, "in_": LATER}
+        before = calls.set(note, "before", key="before", **mine)
+        calls.erase(label="user=42", cancel=True)
+        labelled = calls.set(note, "labelled", key="labelled", **mine)
+        unlabelled = calls.set(slow, "unlabelled", key=42, in_=LATER)
+        calls.set(note, "gone", key="gone", **other)
+        calls.erase(label="user=43", cancel=True)
+        calls.set(note, "other", key="other", **other)
+        # This row waits for its key, and only the cluster knows whose job that is.
+        waiting = calls.enqueue(slow, "waits", key=44, in_=LATER)
+        calls.erase(label="user=44")
+        self.database.commit()
+        scheduled = lambda: sorted(job.payload for kind in (note, slow) for job in jobs.jobs(kind).list(status="scheduled"))
+        with self.assertLogs("pawl.outbox"), self.assertRaisesRegex(pawl.Rejected, "waits: .*default:slow:42"):
+            list(iter(self.sender.send, (0, 0)))
+        left = [job_id.partition("/")[0] for job_id, _ in self.left()]
+        self.assertEqual((left, scheduled()), (["erase", labelled, unlabelled, waiting, "erase"], ["other"]))
+        release.set()
+        until(lambda: jobs.jobs(slow).counts().running == 0)
+        with mock.patch.object(outbox, "_settle", side_effect=OSError("lost")), self.assertRaises(OSError):
+            self.sender.send()
+        list(iter(self.sender.send, (0, 0)))
+        self.assertEqual((self.left(), scheduled()), ([], ["labelled", "other", "unlabelled"]))
+        self.assertEqual([client.jobs.get(job_id)["removed"] for job_id in (before, waiting)], ["erased"] * 2)
+        calls.erase(label="user=42")
+        outbox.cancel(self.cursor, "erase/1")
+        self.database.commit()
+        with self.assertLogs("pawl.outbox"):
+            self.assertEqual(list(iter(self.sender.send, (0, 0))), [(0, 1)] * 2)
+
+    def test_an_erasure_runs_the_hooks_that_it_waits_for_in_a_test(self):
+        ran = []
+        nap = pawl.define_workflow("nap", on_cancel=lambda _, attempt: ran.append("hook"))(lambda _, attempt: attempt.sleep("long", "30d"))
+        with TestPawl([nap]) as jobs:
+            job = jobs.enqueue(nap, labels={"user": "42"})
+            jobs.advance(1)
+            self.assertEqual((jobs.erase(label="user=42", cancel=True).erased[0], ran), (job.id, ["hook"]))
+
     def test_batched_rows_hold_their_jobs_too(self):
         for instructions in {}, {"if_exists": "keep"}:
             job_id = self.add(None, pawl=instructions)

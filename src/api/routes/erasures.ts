@@ -2,7 +2,7 @@
 // names a person, and addresses end up in logs.
 
 import Type from "typebox";
-import { PawlError } from "../../base/errors.ts";
+import { PawlError, type ErrorCode } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { ErasedJob, ErasurePlan, ErasurePlans, ErasureScope, ErasureView } from "../../jobs/erasure-commands.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
@@ -56,15 +56,19 @@ async function erase(backend: Backend, request: Request): Promise<schemas.Erased
 
 async function erasePage(backend: Backend, request: Request, selected: Selected): Promise<schemas.Erased> {
   const { body, origin } = request;
-  const { answer } = await read(backend, "itself", { kind: "erasure_plans", jobIds: selected.jobIds, scope: scopeOf(request, selected) });
-  const { jobs, refused, isCut } = choose(answer.plans, request);
-  const refusal = refused.find(({ job_id: id }) => id === body.job_id);
+  const answer = await planPage(backend, request, selected);
+  const { jobs, refused: blocked, isCut } = choose(answer.plans, request);
+  const ends = ({ job_id: id, reason }: Refusal): boolean =>
+    body.cancel === true && (reason !== undefined || answer.unfinished?.includes(id) === true);
+  const later = body.dry_run === true ? blocked.filter(ends) : [];
+  const refused = blocked.filter((each) => !later.includes(each));
+  const refusal = refused.find((each) => each.job_id === body.job_id && !ends(each));
   // A job that has expired can't be found, but may still be in the files.
   if (refusal?.code === "not_found" && body.dry_run !== true) await planWipe(backend, request);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id" });
   const next = answer.tracesFrom === undefined ? selected.cursor : `traces:${answer.tracesFrom}`;
   const cursor = isCut || answer.isCut ? (body.cursor ?? FIRST_PAGE) : next;
-  const erased = jobs.map(({ jobId }) => jobId);
+  const erased = [...jobs.map(({ jobId }) => jobId), ...later.map(({ job_id: id }) => id)];
   const reply = { status: "erased" as const, erased, refused, ...gapsIn(answer, new Set(erased)), erasure_id: null, cursor };
   if (body.dry_run === true) return { ...reply, dry_run: true };
   if (jobs.length === 0) return cursor === null ? { ...reply, ...(await planWipe(backend, request)) } : reply;
@@ -72,11 +76,34 @@ async function erasePage(backend: Backend, request: Request, selected: Selected)
   return { ...reply, erasure_id: (await backend.change({ kind: "erase", jobs, isUrgent: body.now === true, ...traces }, origin)).index };
 }
 
+/** Cancels by id, because a bulk operation would put the label into the audit log. Kept keys stop a repeated call from reviving a job. */
+async function planPage(backend: Backend, request: Request, selected: Selected): Promise<ErasurePlans> {
+  const question = { kind: "erasure_plans", jobIds: selected.jobIds, scope: scopeOf(request, selected) } as const;
+  const refusals = new Map<string, NonNullable<ErasurePlan["refusal"]>>();
+  for (let tries = 0; ; tries++) {
+    const { answer } = await read(backend, "itself", question);
+    const unfinished = answer.unfinished?.filter((jobId) => !refusals.has(jobId)) ?? [];
+    if (request.body.dry_run === true) return answer;
+    if (unfinished.length === 0 || tries === erasureLimits.triesMax) {
+      const plans = answer.plans.map((plan) => (plan.refusal ? { ...plan, refusal: refusals.get(plan.jobId) ?? plan.refusal } : plan));
+      return { ...answer, plans, unfinished: [] };
+    }
+    for (const jobId of unfinished) {
+      await backend.change({ kind: "cancel", jobId, running: "leave", finished: "leave", final: true }, request.origin).catch((error) => {
+        if (!(error instanceof PawlError) || !CANCEL_REFUSALS.includes(error.code)) throw error;
+        if (error.code !== "not_found") refusals.set(jobId, { code: error.code, message: `${jobId} can't be cancelled: ${error.message}` });
+      });
+    }
+  }
+}
+
+const CANCEL_REFUSALS: readonly ErrorCode[] = ["not_found", "conflict", "has_dependants", "forbidden", "unprocessable"];
+
 function scopeOf({ body, caller }: Request, { erasedIds, tracesFrom }: Selected): ErasureScope {
   const { label, prefix, namespace, job_type: jobType, thorough: isThorough = false, dry_run: isDryRun = false } = body;
   const allowed = caller.rights.where("jobs:erase");
   const namespaces = namespace === undefined ? allowed && [...allowed] : [namespace].filter((name) => allowed?.has(name) !== false);
-  return { label, prefix, jobType, namespaces, erasedIds, tracesFrom, isThorough, isDryRun };
+  return { label, prefix, jobType, namespaces, erasedIds, tracesFrom, isThorough, isDryRun, cancels: body.cancel };
 }
 
 function gapsIn({ plans, left = [], warnings = [] }: ErasurePlans, erased: ReadonlySet<string>): Pick<schemas.Erased, "left" | "warnings"> {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { EraseSelection } from "../../client/erasures.ts";
+import type { AwaitJob, EraseSelection } from "../../client/erasures.ts";
 import type { Client } from "../../client/index.ts";
 import { erasureGaps } from "../../protocol/erasure-gaps.ts";
 import { count } from "../../descriptions/humanize.ts";
@@ -12,7 +12,7 @@ import { plain } from "../output.ts";
 import { labelList } from "../flags/job-fields.ts";
 import { addFilters, filterOf, filterOption, filtersFor, type FilterFlags } from "../flags/job-filter.ts";
 
-type EraseOptions = GlobalOptions & FilterFlags & { readonly now?: boolean; readonly thorough?: boolean; readonly dryRun?: boolean };
+type EraseOptions = GlobalOptions & FilterFlags & Partial<Record<"now" | "cancel" | "thorough" | "dryRun", boolean>>;
 
 const REMAINS =
   "what remains: ids, which contain keys; audit records; what other jobs were given; older backups; damaged-* and replaced-* folders";
@@ -23,6 +23,7 @@ export function addErase(job: Command, context: Context): void {
     .description("erase the payloads, results, errors and output of finished jobs permanently")
     .addOption(filterOption("label", "jobs", "with this label"))
     .addOption(filterOption("prefix"))
+    .option("--cancel", "cancel unfinished jobs first, and wait up to an hour for their attempts and hooks")
     .option("--thorough", "also erase their parents and summaries, which may serve other people too")
     .option("--dry-run", "list what would be erased and left, and change nothing")
     .option("--now", "wipe the members' disks now instead of within a day, and wait for that")
@@ -35,12 +36,12 @@ export function addErase(job: Command, context: Context): void {
 
 async function erase(id: string | undefined, options: EraseOptions, context: Context): Promise<void> {
   const { out, io } = context;
-  const { label, prefix, now, thorough, dryRun } = options;
+  const { label, prefix, now, cancel, thorough, dryRun } = options;
   if ((id ?? label ?? prefix) === undefined) throw new PawlError("invalid", "name a job, or give --label or --prefix");
   const client = context.connect(options);
   const selection = { job_id: id, ...filterOf(options, filtersFor.erasures), thorough };
   if (label !== undefined && labelList(label).length > 1) await checkIsOneLabel(client, selection);
-  const outcome = await client.erasures.start({ ...selection, now, dry_run: dryRun });
+  const outcome = await client.erasures.start({ ...selection, now, cancel, dry_run: dryRun }, jobWaiter(context));
   const { erased, erasure_id: erasureId, wipe_id: wipeId = erasureId } = outcome;
   const gaps = erasureGaps(outcome, "add --thorough");
   if (!options.json) out.line(`${dryRun ? "would erase" : "erased"} ${count(erased.length, "job")}`);
@@ -55,6 +56,15 @@ async function erase(id: string | undefined, options: EraseOptions, context: Con
     out.line(REMAINS);
   }
   if (gaps.length > 0) throw new PawlError("conflict", `the erasure ${dryRun ? "would be" : "is"} incomplete`);
+}
+
+function jobWaiter({ io }: Context): AwaitJob {
+  let [polls, told] = [0, ""];
+  return async (jobId) => {
+    if (jobId !== told) io.stderr.write(`waiting for ${plain((told = jobId))}\n`);
+    await new Promise<void>((resolve) => io.system.after(erasureLimits.pollMs, resolve));
+    return ++polls * erasureLimits.pollMs <= erasureLimits.attemptsWaitMs;
+  };
 }
 
 /** Other commands take such a text as several labels. Here it would match nothing, and so pass for a complete erasure. */

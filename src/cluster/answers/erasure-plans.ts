@@ -11,6 +11,7 @@ import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
+import { findDeleted } from "../../jobs/tables/deletedrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { removalOf } from "../../jobs/views/bodies.ts";
@@ -42,7 +43,10 @@ export function withoutErased({ erasures }: State, history: HistoryReader): Hist
 export async function planErasure(sources: ErasureSources, jobId: string): Promise<ErasurePlan> {
   const { state, cold } = sources;
   const namespace = namespaceOf(state, jobId);
-  const refuse = (message: string): ErasurePlan => ({ jobId, namespace, jobs: [], refusal: { code: "conflict", message } });
+  const refuse = (message: string, cause = jobId): ErasurePlan => {
+    const reason = endsByItself(state, cause) && ({ reason: "still_running" } as const);
+    return { jobId, namespace, jobs: [], refusal: { code: "conflict", message, ...reason } };
+  };
   if (namespace === undefined) return { jobId, namespace, jobs: [] };
   const broken = new Set<string>();
   const own = undecidedWork(state, jobId) ?? (await planJob(sources, jobId, namespace, broken));
@@ -54,12 +58,17 @@ export async function planErasure(sources: ErasureSources, jobId: string): Promi
   for (const id of new Set([...named, ...listed])) {
     if (namespaceOf(state, id) !== namespace) continue;
     const hook = undecidedWork(state, id) ?? (await planJob(sources, id, namespace, broken));
-    if (typeof hook === "string") return refuse(`its hook ${hook}`);
+    if (typeof hook === "string") return refuse(`its hook ${hook}`, id);
     jobs.push(hook);
   }
   const isTooLong = jobs.reduce((sum, { runs }) => sum + runs.length, 0) > erasureLimits.runsMax;
   if (isTooLong) return refuse(`${jobId} has more than the ${erasureLimits.runsMax} runs that can be erased`);
   return { jobId, namespace, jobs, ...(broken.size > 0 && { warning: GAP }) };
+}
+
+/** A cancelled job's last attempt does, and so does a hook. */
+function endsByItself(state: State, jobId: string): boolean {
+  return findJob(state, jobId) === 0 ? findDeleted(state, jobId) !== 0 : hookedJobId(jobId) !== undefined;
 }
 
 /** An erasure takes the dead letter, and with it the only way to finish or undo what the run has done. */

@@ -5,13 +5,19 @@ import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
 import { segmentOf, termOf } from "../../jobs/bodies.ts";
 import { settingsOf } from "../../jobs/definition.ts";
 import { relations, type ErasurePlan, type ErasurePlans, type ErasureScope, type Relation } from "../../jobs/erasure-commands.ts";
+import { ancestorsOf } from "../../jobs/families/relatives.ts";
 import type { State } from "../../jobs/state.ts";
+import { definitionOf } from "../../jobs/tables/definitionrows.ts";
+import { findJob } from "../../jobs/tables/job-ids.ts";
+import { jobFlags } from "../../jobs/tables/jobtable.ts";
+import { findItem } from "../../jobs/tables/managedrows.ts";
 import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "../../jobs/traces.ts";
 import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, type ErasureSources } from "./erasure-plans.ts";
 import { RelativeSearch, type Kin } from "./families/erasure-relatives.ts";
 import { lookUp, type Job } from "./families/stored-jobs.ts";
+import { DeletionOrder } from "./search/deletion-order.ts";
 
 type Traced = Kin & { readonly place: number; readonly isReused?: true };
 type Relative = Kin & { readonly plan?: ErasurePlan };
@@ -49,6 +55,7 @@ export async function planErasures(sources: ErasureSources, jobIds: readonly str
   ];
   return {
     plans: [...theirs, ...plans],
+    unfinished: scope.cancels === true ? cancelOrder(state, [...plans, ...theirs], scope) : [],
     left: [
       ...[...reused].map((jobId) => ({ jobId, reason: "reused" as const })),
       ...shared.map(({ jobId, relation }) => ({ jobId, reason: relation as Relation })),
@@ -57,6 +64,25 @@ export async function planErasures(sources: ErasureSources, jobIds: readonly str
     warnings: warnings.filter((each) => each !== false),
     tracesFrom,
   };
+}
+
+/** As in a bulk cancellation, a selected workflow goes before its descendants (H44), and a dependent before its upstream job (H33). */
+function cancelOrder(state: State, plans: readonly ErasurePlan[], scope: ErasureScope): string[] {
+  const idOf = (row: number): string => definitionOf(state, row).jobId;
+  const isChosen = (row: number): boolean => {
+    const job = row === 0 ? undefined : lookUp(state, idOf(row));
+    return job !== undefined && isWithin(job, scope) && isSelected(state, job, scope);
+  };
+  const order = new DeletionOrder(state, isChosen);
+  const rows = plans.flatMap(({ jobId, namespace = "" }) => {
+    const row = scope.namespaces?.includes(namespace) === false ? 0 : findJob(state, jobId);
+    const ancestors = row === 0 ? [] : ancestorsOf(state, row).flatMap(({ job }) => (isChosen(job) ? job : []));
+    return row === 0 ? [] : [...ancestors.toReversed(), row];
+  });
+  const all = new Set(rows.flatMap((row) => [...(order.dependentsOf(row, erasureLimits.relativesPerEntry) ?? []), row]));
+  const unfinished = [...all].filter((row) => !state.jobs.has(row, jobFlags.held) && !state.hooks.has(row)).map(idOf);
+  // `pawl apply` would only create its job again.
+  return unfinished.filter((id) => findItem(state, { kind: "job", id }) === undefined);
 }
 
 /** A parent or summary may serve other people too. */

@@ -19,7 +19,7 @@ from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._details import check_details, details_from
-from ._erasures import ErasedJobs, erase
+from ._erasures import ERASURE_ROW, ErasedJobs, Erasure, checked_label, job_waiter
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid, old_server_refusal
 from ._groups import GroupHandle, ids_to_run_again
 from ._ids import Key, derive_id, group_label, key_text, new_id
@@ -285,18 +285,28 @@ class Pawl:
         return job_id
 
     def erase(
-        self, job: Any = None, key: Any = None, *, label: str | None = None, thorough: bool = False, dry_run: bool = False
+        self, job: Any = None, key: Any = None, *, label: str | None = None, cancel: bool = False, timeout: Duration | None = None,
+        thorough: bool = False, dry_run: bool = False,
     ) -> ErasedJobs:
         """Erases the data of a finished job for good, or of those in your namespace with a `label` like "user=42".
 
-        Raises `ErasureIncomplete` if any data stays. `thorough` also erases their parents and summaries. `dry_run` changes nothing.
+        To delete an account, pass `cancel`. That cancels unfinished jobs first, and waits for their attempts and hooks, for up to `timeout`
+        or an hour. Raises `ErasureIncomplete` if any data stays. `thorough` also erases their parents and summaries. `dry_run` changes nothing.
         """
+        if timeout is not None and not cancel:
+            raise invalid("timeout", "needs cancel=True")
+        await_job = job_waiter(self._wait, self._pause, to_timedelta("1h" if timeout is None else timeout, "timeout").total_seconds())
+        flags = {**({"cancel": True} if cancel else {}), "thorough": bool(thorough), "dry_run": bool(dry_run)}
+
+        def send(**selection: Any) -> ErasedJobs:
+            return Erasure(self.client, {**selection, **flags}).run(await_job).checked()
+
         if label is None:
             job_id = self._target_id(job, key)
-            return cast(ErasedJobs, self._lanes.run(job_id, partial(erase, self.client, thorough, dry_run, job_id=job_id)))
-        if job is not None or not isinstance(label, str) or "=" not in label:
-            raise invalid("label", 'must be a name and a value, like "user=42", and can\'t be combined with a job')
-        return erase(self.client, thorough, dry_run, label=label, namespace=self._own_namespace())
+            return cast(ErasedJobs, self._lanes.run(job_id, partial(send, job_id=job_id)))
+        if job is not None:
+            raise invalid("label", "can't be combined with a job")
+        return send(label=checked_label(label), namespace=self._own_namespace())
 
     def group(self, job: AnyJob, key: Key, *, then: AnyJob | None = None) -> GroupHandle:
         """The group that `enqueue_many(job, ..., key=key)` created. `then` reads the summary's result, and finds it without a worker."""
@@ -573,6 +583,11 @@ class JobOutbox:
         job_id, signal = self._pawl._signal(job, rest, options)
         return self._write({"job_id": job_id, **signal}, signal=True, idempotency_key=new_id())
 
+    def erase(self, *, label: str, cancel: bool = False, thorough: bool = False) -> None:
+        """Like `Pawl.erase`. It comes after the earlier rows of the jobs with this label, and their later rows wait for it."""
+        selection = {"label": checked_label(label), "namespace": self._pawl._own_namespace()}
+        self._write({"job_id": ERASURE_ROW + new_id(), **selection, "cancel": bool(cancel), "thorough": bool(thorough)})
+
     def _stamp(self) -> str:
         return f"outbox-{int(self._pawl._now().timestamp() * 1000)}"
 
@@ -581,7 +596,7 @@ class JobOutbox:
         from .outbox import add
 
         receipt = instructions.get("idempotency_key") or self._stamp()
-        job_id = add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)}))
+        job_id = add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)} if instructions else job))
         if "if_exists" in instructions:
             self.receipt = receipt
             _outbox_receipts[id(job_id)] = job_id, receipt

@@ -446,15 +446,15 @@ class ErasuresRoutes:
 
     def start(self, *, job_id: Optional[str] = None, label: Optional[str] = None, prefix: Optional[str] = None,
             namespace: Optional[str] = None, job_type: Optional[str] = None, cursor: Optional[str] = None, now: Optional[bool] = None,
-            thorough: Optional[bool] = None, dry_run: Optional[bool] = None,
+            thorough: Optional[bool] = None, cancel: Optional[bool] = None, dry_run: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.ErasuresStartResponse:
         """POST /api/v1/erasures
 
         Erases the data of a finished job, or of the next page of a selection. The ids stay taken
         """
         call = Call("POST", "/api/v1/erasures", body=fields_body({}, {"job_id": job_id, "label": label, "prefix": prefix,
-                "namespace": namespace, "job_type": job_type, "cursor": cursor, "now": now, "thorough": thorough, "dry_run": dry_run}),
-                key=key_or_new(idempotency_key))
+                "namespace": namespace, "job_type": job_type, "cursor": cursor, "now": now, "thorough": thorough, "cancel": cancel,
+                "dry_run": dry_run}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> builtins.list[types.ErasuresListResponseItem]:

@@ -3,6 +3,7 @@
 A row is deleted only after Pawl has confirmed it, so a crash sends it again, and Pawl recognizes the job's id.
 Cancelling frees that id. So two rows with the same id never share a round: the first is deleted for good before the second is sent.
 A row that has a later one leaves its job on hold, so the job starts only after its last row.
+An erasure has a round to itself, so that a resent one can't take what a later row has added.
 """
 
 from __future__ import annotations
@@ -21,16 +22,18 @@ import sys
 import threading
 import uuid
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from typing import Any, NamedTuple, cast
 
 from ._caller import TRANSIENT, backoff, json_body
 from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._databases import connector
+from ._erasures import ERASURE_ROW, Erasure, ErasureIncomplete, checked_label
 from ._errors import PawlError, Rejected
 from ._job import with_time
 from ._outbox_connection import LOCK_SECONDS, QUERY_SECONDS, SenderConnection
-from ._outbox_rows import JOBS_MAX, DeferredRows
+from ._outbox_rows import JOBS_MAX, DeferredRows, subjects_of
 from .types import NewJob
 
 __all__ = ["Round", "Sender", "add", "cancel"]
@@ -223,6 +226,8 @@ class Sender:
             return
         database.check_lock()
         first = group[0]
+        if first.action == "erase":
+            return self._send_erasure(database, first, verdicts)
         try:
             if first.action in ("create", "keep"):
                 self._submit(group, declares, hold, verdicts)
@@ -239,6 +244,51 @@ class Sender:
             else:
                 self._blocked += 1
                 self._deferred.add(first.row.id, first.job, refusal)
+
+    def _send_erasure(self, database: SenderConnection, change: _Change, verdicts: _Verdicts) -> None:
+        subjects = {change.job["label"]}
+        try:
+            obstacle = self._try_erasure(database, change, subjects)
+        except ErasureIncomplete as error:
+            verdicts[change.row.id] = error
+        except Rejected as refusal:
+            if refusal._is_gateways and refusal.code not in TRANSIENT:
+                self._deferred.add(change.row.id, change.job, refusal, subjects)
+            # A conflict means that its jobs kept changing.
+            elif refusal.code in _TEMPORARY or refusal.code == "conflict":
+                raise
+            else:
+                verdicts[change.row.id] = refusal
+        else:
+            if obstacle is None:
+                verdicts[change.row.id] = None
+            else:
+                self._deferred.add(change.row.id, change.job, Rejected("conflict", obstacle), subjects)
+
+    def _try_erasure(self, database: SenderConnection, change: _Change, subjects: set[str]) -> str | None:
+        """Returns what it has to wait for, if anything. `subjects` gets its jobs' ids, since a `set` needn't repeat a label."""
+        request = {name: value for name, value in change.job.items() if name != "job_id"}
+
+        def run(**more: bool) -> Erasure:
+            erasure = Erasure(self._client, {**request, **more}).run()
+            subjects.update(erasure.jobs.erased, erasure.jobs.refused)
+            return erasure
+
+        query = f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NULL AND id < ? LIMIT {ROUND_ROWS_MAX}"
+        earlier = database.run(lambda connection: _fetch(connection.cursor(), query, change.row.id))
+        if earlier:
+            run(dry_run=True)
+        theirs = set()
+        for row in earlier:
+            with suppress(Rejected):
+                theirs.update(subjects_of(_change_of(_Row(*row)).job))
+        if len(earlier) == ROUND_ROWS_MAX or theirs & subjects:
+            return "it follows a row that waits"
+        erasure = run()
+        if erasure.running is not None and request.get("cancel"):
+            return f"its erasure needs {erasure.running} to end"
+        erasure.checked()
+        return None
 
     def _not_applied(self, row: _Row, verdict: PawlError | None) -> PawlError | None:
         """A job's last row ends its hold. If that row changes nothing, the job goes on as the earlier rows left it."""
@@ -343,17 +393,20 @@ def _database_hash(cursor: Any) -> Any:
 
 
 def _next_rows(cursor: Any, job_ids: Sequence[str], deferred: Sequence[str]) -> list[_Row]:
-    """Returns the oldest rows, up to the first job that appears twice. With `job_ids`, it looks only at those jobs."""
+    """Returns the oldest rows, up to an erasure or the first job that appears twice. With `job_ids`, it leaves out the other jobs."""
 
-    def pending(ids: Sequence[str]) -> str:
-        return "FROM pawl_outbox WHERE error IS NULL" + (f" AND job_id IN ({', '.join('?' * len(ids))})" if ids else "")
+    def pending(ids: Sequence[str], also: str = "") -> str:
+        return "FROM pawl_outbox WHERE error IS NULL" + (f" AND (job_id IN ({', '.join('?' * len(ids))}){also})" if ids else "")
 
     others = f" AND job_id NOT IN ({', '.join('?' * len(deferred))})" if deferred else ""
-    query = f"SELECT id, job_id, job {pending(job_ids)}{others} ORDER BY id LIMIT {ROUND_ROWS_MAX}"
-    page = [_Row(*row) for row in _fetch(cursor, query, *job_ids, *deferred)]
+    query = f"SELECT id, job_id, job {pending(job_ids, ' OR job_id LIKE ?')}{others} ORDER BY id LIMIT {ROUND_ROWS_MAX}"
+    page = [_Row(*row) for row in _fetch(cursor, query, *job_ids, *([f"{ERASURE_ROW}%"] if job_ids else []), *deferred)]
     rows: dict[str, _Row] = {}
     for row in page:
-        if row.job_id in rows:
+        is_erasure = str(row.job_id).startswith(ERASURE_ROW)
+        if is_erasure and not rows:
+            return [row]
+        if is_erasure or row.job_id in rows:
             break
         rows[row.job_id] = row
     followed = {row.job_id for row in page[len(rows) :]}
@@ -363,11 +416,16 @@ def _next_rows(cursor: Any, job_ids: Sequence[str], deferred: Sequence[str]) -> 
 
 
 def _change_of(row: _Row) -> _Change:
-    if row.job is None:
+    is_erasure = str(row.job_id).startswith(ERASURE_ROW)
+    if row.job is None and not is_erasure:
         return _Change(row, "cancel_with_dependants", {"job_id": row.job_id}, {})
     try:
         # Drivers parse json columns themselves.
         fields = json.loads(row.job) if isinstance(row.job, (str, bytes)) else row.job
+        if is_erasure:
+            if not isinstance(fields, Mapping) or not fields.keys() <= {"job_id", "label", "namespace", "cancel", "thorough"}:
+                raise ValueError("an erasure can have only label, namespace, cancel and thorough")
+            return _Change(row, "erase", {**fields, "job_id": row.job_id, "label": checked_label(fields.get("label"))}, {})
         instructions = fields.get("pawl", {}) if isinstance(fields, Mapping) else {}
         action = _action_of(instructions)
         if not isinstance(fields, Mapping) or ("job_type" not in fields and action not in ("cancel", "signal")):
