@@ -47,3 +47,10 @@ export function wasNeverTried(error: string): boolean {
 export function isUnavailable(error: string): boolean {
   return /^HTTP 50[23]\b/.test(error);
 }
+
+export const NODE_LEFT = "its node left; it may have done part of its work";
+
+/** Whether an attempt was handed back only because its worker stopped, as in a deployment. */
+export function wasWorkerStopping(error: string): boolean {
+  return error === NODE_LEFT || /^(?:declined|interrupted) by its worker$/.test(error);
+}

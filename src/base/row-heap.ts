@@ -35,6 +35,11 @@ export class RowHeap {
     return rows;
   }
 
+  has(row: number): boolean {
+    const at = this.columns.heapIndex[row] as number;
+    return at < this.size && this.rows[at] === row;
+  }
+
   add(row: number): void {
     if (this.size === this.rows.length) this.resize(2 * this.size);
     this.settle(row, this.size++);

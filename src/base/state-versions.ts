@@ -157,6 +157,8 @@ export const introducedIn = {
   defaultTargetWaits: 8,
   /** A run that has never sent a request takes its job's new definition. */
   correctedRequests: 8,
+  /** A run that fails or waits for its target stores since when. */
+  retryTimes: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

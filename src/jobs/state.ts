@@ -235,9 +235,9 @@ export class State {
     this.skips = new Skips(this.cold);
     this.completions = new CompletedRuns(this.cold);
     this.streaks = new Streaks(this.cold);
-    this.targetWaits = new TargetWaits(this.cold);
+    this.targetWaits = new TargetWaits(this.cold, this);
     this.keptPlaces = new KeptPlaces(this.cold);
-    this.failedNodes = new FailedNodes(this.cold);
+    this.failedNodes = new FailedNodes(this.cold, this);
     this.steps = new StepLogs(this.cold, ({ root, extras }) => {
       if (extras?.mailbox !== undefined) this.mailboxes.drop(extras.mailbox);
       if (extras?.hasFamily === true) this.families.close(root);

@@ -21,10 +21,10 @@ export const jobTypeList = Type.Array(
     paused: Type.Integer({ minimum: 0, description: "Paused jobs" }),
     completed_last_hour: nullable(count, "Executions in this minute and the 59 before. null while a node counts them after an upgrade"),
     oldest_waiting_at: nullable(instant, "Since when the oldest of the waiting ones has waited"),
-    retrying_since: nullable(instant, "When the oldest retrying execution began, or finished its last step"),
+    retrying_since: nullable(instant, "When the oldest retrying execution first failed, or finished its last step"),
     last_retry: nullable(
       Type.Object({ job_id: text, execution_id: text, error: Type.Union([text, Type.Null()]) }),
-      "The retrying execution whose attempt started last",
+      "The retrying execution whose attempt started last, unless a stopping worker handed it back",
     ),
     workers: Type.Integer({ minimum: 0, description: "Nodes that are up, aren't drained and take this type, whatever their tags" }),
     worker_ids: Type.Array(text, { description: "The first three, by name" }),

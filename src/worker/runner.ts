@@ -29,6 +29,7 @@ import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import type { Vault } from "./secrets/vault.ts";
 import { assert } from "../base/errors.ts";
 import { Histogram } from "../base/histogram.ts";
+import { NODE_LEFT } from "../base/notstarted.ts";
 import { parseExecutionId, tokenText } from "../base/token.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
 import { resultOutcome } from "../jobs/items.ts";
@@ -496,8 +497,7 @@ export class Runner {
   /** (R7) */
   private addGivenBack({ sequence, token, deliverOnce }: Attempt): void {
     const endAtMs = this.options.system.wallMs();
-    const why = "its node left; it may have done part of its work";
-    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, why, endAtMs + 1);
+    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, NODE_LEFT, endAtMs + 1);
   }
 
   private noteLateness({ past, scheduledAtMs }: StartBatch, i: number, startAtMs: number): void {

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS, MINUTE_MS } from "../../src/base/duration.ts";
+import { NODE_LEFT } from "../../src/base/notstarted.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { TableCounts } from "../../src/cluster/answers/stats/table-counts.ts";
@@ -122,6 +123,48 @@ for (const version of [4, 5]) {
     assert.equal(machine.one({ kind: "update", ...change }).kind, "done");
     assert.equal(await node.counts({ queue: "old" }), undefined);
     assert.partialDeepStrictEqual(await node.counts({ queue: "new" }), { scheduled: 1, running: 1, failed: 1 });
+  });
+}
+
+test("a type has been retrying since its first failure, whatever waited or was handed back before", async () => {
+  const node = new Node(8);
+  const { machine } = node;
+  const attempt = (jobId: string, outcome: "failed" | "notStarted", error: string): void => {
+    machine.clockMs += MINUTE_MS;
+    machine.start(machine.only(jobId), node.session);
+    machine.result(machine.only(jobId), outcome, machine.clockMs + SECOND, error);
+  };
+  for (const jobId of ["deployed", "failing"]) {
+    node.create(jobId);
+    machine.fire(jobId, 0);
+  }
+  attempt("deployed", "notStarted", "declined by its worker");
+  assert.partialDeepStrictEqual(await node.counts(), { retrying: 1, retryingSinceMs: undefined, lastRetry: undefined });
+  attempt("failing", "failed", "HTTP 500");
+  attempt("failing", "failed", "HTTP 503");
+  attempt("deployed", "notStarted", "interrupted by its worker");
+  attempt("deployed", "notStarted", NODE_LEFT);
+  const expected = { retrying: 2, retryingSinceMs: NOON + 2 * MINUTE_MS, lastRetry: { jobId: "failing", error: "HTTP 503" } };
+  for (const each of [node, node.restarted()]) assert.partialDeepStrictEqual(await each.counts(), expected);
+});
+
+for (const [jobType, outcome, error] of [
+  ["noop", "notStarted", "can't read the payload"],
+  ["http", "unsent", "HTTP 503"],
+] as const) {
+  test(`a run whose attempts don't count (${error}) has been retrying since the first of them`, async () => {
+    const node = new Node(8);
+    const { machine } = node;
+    const payload = { url: "https://example.com/hook" };
+    machine.create("stuck", spec(at(NOON), { jobType, hasPayload: true }, { payload }), NOON);
+    machine.fire("stuck", 0);
+    for (let attempts = 0; attempts < 3; attempts++) {
+      machine.clockMs += MINUTE_MS;
+      machine.start(machine.only("stuck"), node.session);
+      machine.result(machine.only("stuck"), outcome, machine.clockMs + SECOND, error);
+    }
+    const counts = await (jobType === "http" ? node.restarted() : node).counts({ jobType });
+    assert.partialDeepStrictEqual(counts, { retrying: 1, retryingSinceMs: NOON + MINUTE_MS, lastRetry: { error } });
   });
 }
 

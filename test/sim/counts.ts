@@ -6,7 +6,7 @@ import { findSpec } from "../../src/cluster/answers/namespaces/visibility.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { DeadLetterCounts } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
 import { errorPattern } from "../../src/cluster/answers/stats/error-patterns.ts";
-import { retryingSinceMs, standsAlone, TableCounts, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
+import { standsAlone, TableCounts, troubleOf, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
 import { placeKey, placeOfKey } from "../../src/jobs/places.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -94,8 +94,9 @@ function scanTables(state: State, nowMs: number): Figures {
     found.add(`${key} ${kind}`);
     if (kind === "queued") found.least(`${key} waitingSince`, waitingSinceMs(state, slot));
     if (kind !== "retrying") continue;
-    found.least(`${key} retryingSince`, retryingSinceMs(state, slot));
-    found.least(`${key} latestRetries`, -(live.token[slot] as number));
+    const { sinceMs, hasOwnError } = troubleOf(state, slot);
+    found.least(`${key} retryingSince`, sinceMs);
+    if (hasOwnError) found.least(`${key} latestRetries`, -(live.token[slot] as number));
   }
   return found;
 }

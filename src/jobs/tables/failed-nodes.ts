@@ -1,11 +1,13 @@
-// The nodes on which a live run has failed, so that its last attempt can go to another (H57g). Apply decides nothing by them.
+// The nodes on which a live run has failed, so that its last attempt can go to another (H57g), and since when it fails. Apply decides
+// nothing by them.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { fitnessLimits } from "../../limits/fitness.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 
 /** The nodes' numbers, latest last, and how many attempts the run is sure to have left. */
-type Failures = { readonly nodes: readonly number[]; readonly left: number };
+type Failures = { readonly nodes: readonly number[]; readonly left: number; readonly sinceMs: number };
+type Clock = { readonly clockMs: number };
 
 export class FailedNodes {
   /** By live row. Each has a cold row. */
@@ -15,9 +17,11 @@ export class FailedNodes {
   /** The runs that this process has stopped waiting for as the leader. */
   private readonly waived = new Set<number>();
   private readonly cold: ColdRows;
+  private readonly clock: Clock;
 
-  constructor(cold: ColdRows) {
+  constructor(cold: ColdRows, clock: Clock) {
     this.cold = cold;
+    this.clock = clock;
   }
 
   /**
@@ -40,8 +44,8 @@ export class FailedNodes {
 
   add(slot: number, node: number, left: number, isStored: boolean): void {
     const rows = isStored ? this.stored : this.unstored;
-    const before = rows.get(slot)?.nodes.filter((each) => each !== node) ?? [];
-    const failures = { nodes: [...before, node].slice(-fitnessLimits.failedNodesMax), left };
+    const { nodes = [], sinceMs = this.clock.clockMs } = rows.get(slot) ?? {};
+    const failures = { nodes: [...nodes.filter((each) => each !== node), node].slice(-fitnessLimits.failedNodesMax), left, sinceMs };
     rows.set(slot, failures);
     if (isStored) this.cold.put(coldKeys.failedNodesOf(slot), utf8Bytes(JSON.stringify(failures)));
   }

@@ -38,10 +38,10 @@ export class HandBacks {
     this.highest = Math.max(this.highest, slot);
   }
 
-  /** The attempts that were handed back in a row, right before the run's current one. */
-  before(slot: number): Pick<HandBackStreak, "count" | "sinceMs"> | undefined {
+  /** The attempts that were handed back in a row, right before this one, by default the run's current one. */
+  before(slot: number, attempt = this.live.attempt[slot] as number): Pick<HandBackStreak, "count" | "sinceMs"> | undefined {
     const { live, columns } = this;
-    const previous = (live.attempt[slot] as number) - 1;
+    const previous = attempt - 1;
     if (previous === 0 || columns?.attempt[slot] !== previous || columns.sequence[slot] !== live.sequence[slot]) return undefined;
     return { count: columns.count[slot] as number, sinceMs: columns.sinceMs[slot] as number };
   }

@@ -1,6 +1,8 @@
 // Counts jobs and unfinished runs by namespace, type, queue and state (H42). Each row remembers what it was counted as, so a query recounts
 // only the rows that changed or became due since the last one. Nothing is kept until the first query.
 
+import { wasWorkerStopping } from "../../../base/notstarted.ts";
+import { lastErrorOf } from "../../../jobs/apply/alert-messages.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
 import { logOf } from "../../../jobs/steps.ts";
@@ -55,7 +57,7 @@ export class Ranking {
   }
 
   remove(row: number): void {
-    this.heap.remove(row);
+    if (this.heap.has(row)) this.heap.remove(row);
   }
 }
 
@@ -267,9 +269,10 @@ class Counter {
       addCell(tally, kinds[name], slot, 1);
       if (name === "queued") tally.waitingSince.add(item, waitingSinceMs(state, slot));
       if (name === "retrying") {
-        if (live.needsSteps(slot)) this.spend(READ_WORK);
-        tally.retryingSince.add(item, retryingSinceMs(state, slot));
-        tally.latestRetries.add(slot, -(live.token[slot] as number));
+        if (live.needsSteps(slot) || mayFollowStop(state, slot)) this.spend(READ_WORK);
+        const { sinceMs, hasOwnError } = troubleOf(state, slot);
+        if (sinceMs !== undefined) tally.retryingSince.add(item, sinceMs);
+        if (hasOwnError) tally.latestRetries.add(slot, -(live.token[slot] as number));
       }
     }
     this.dropIfEmpty(before);
@@ -397,8 +400,19 @@ export function waitingSinceMs({ live }: State, slot: number): number {
   return (isFirstWait ? live.scheduledAtMs[slot] : live.timerAtMs[slot]) as number;
 }
 
-/** When the run last made progress: when it began, or finished its newest step. */
-export function retryingSinceMs(state: State, slot: number): number {
+/** Spares reading the errors of most retrying runs. */
+function mayFollowStop({ live, targetWaits }: State, slot: number): boolean {
+  return live.lossesOf(slot) > 0 && targetWaits.rows.get(slot)?.attempt !== live.attempt[slot];
+}
+
+/** Since when a retrying run has failed without finishing a step. A worker that stops and hands it back is no failure. */
+export function troubleOf(state: State, slot: number): { readonly sinceMs: number | undefined; readonly hasOwnError: boolean } {
+  const { live, failedNodes, targetWaits, handBacks } = state;
+  const hasOwnError = !mayFollowStop(state, slot) || !wasWorkerStopping(lastErrorOf(state, live.sequence[slot] as number) ?? "");
+  const stored = [failedNodes.of(slot)?.sinceMs, targetWaits.rows.get(slot)?.sinceAtMs].filter((atMs) => atMs !== undefined);
+  if (stored.length === 0 && !hasOwnError) return { sinceMs: undefined, hasOwnError };
+  const attemptAtMs = handBacks.before(slot, (live.attempt[slot] as number) + 1)?.sinceMs ?? live.startedAtMs[slot];
+  const firstMs = stored.length > 0 ? Math.min(...stored) : attemptAtMs || live.queuedAtMs(slot);
   const log = logOf(state, slot);
-  return Math.max(state.live.queuedAtMs(slot), (log && lastStep(log)?.endAtMs) ?? 0);
+  return { sinceMs: Math.max(firstMs, (log && lastStep(log)?.endAtMs) ?? 0), hasOwnError };
 }
