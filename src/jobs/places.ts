@@ -26,3 +26,7 @@ export function placeOfKey(key: string): CountPlace {
 /** A job can have several of these, for example if it recurs. A list shows the first. */
 export const countedStatuses = ["running", "retrying", "sleeping", "waiting", "scheduled", "paused"] as const;
 export type CountedStatus = (typeof countedStatuses)[number];
+
+/** The statuses of the libraries' lists. "failed" stands for dead letters. */
+export const listedStatuses = [...countedStatuses, "failed", "completed", "cancelled"] as const;
+export type ListedStatus = (typeof listedStatuses)[number];

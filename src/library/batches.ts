@@ -13,7 +13,8 @@ import { outageIn } from "./errors.ts";
 import { API, parseObject, type ClusterLink } from "./link.ts";
 import { byteLength, JsonText } from "./payload.ts";
 import type { JobHandle } from "./types.ts";
-import { COUNTED_FROM, orderKeyOf, type WireFields } from "./fields.ts";
+import { orderKeyOf } from "./fields.ts";
+import { COUNTED_FROM, type WireFields } from "./schedule-fields.ts";
 import { clockHeaders } from "../base/clock-header.ts";
 
 export type CreateReply = Pick<JobHandle, "status" | "receipt">;

@@ -2,7 +2,7 @@
 
 import { JobBatches, type CreateReply } from "./batches.ts";
 import { hasCode } from "./errors.ts";
-import { COUNTED_FROM, type WireFields } from "./fields.ts";
+import { COUNTED_FROM, type WireFields } from "./schedule-fields.ts";
 import { API, jobPath, type ClusterLink } from "./link.ts";
 
 export type WireJob = WireFields & { readonly job_id: string };

@@ -20,6 +20,7 @@ export type {
 } from "../handler/workflow-types.ts";
 export type * from "./workflow-types.ts";
 export { defineJob, defineWorkflow } from "./define.ts";
+export { jobItem } from "./groups.ts";
 export { stopWork } from "./stop-work.ts";
 export { toHandlers } from "./handlers.ts";
 export type { AfterJson, JsonSafe, NotJson, StandardSchema } from "../base/json-types.ts";
@@ -27,6 +28,7 @@ export type * from "./connection-types.ts";
 export type * from "./handler-types.ts";
 export type * from "./job-set-types.ts";
 export type * from "./queue-types.ts";
+export type * from "./schedule-options.ts";
 export type * from "./schedule-types.ts";
 export type * from "./retention-types.ts";
 export type * from "./types.ts";

@@ -7,25 +7,20 @@ import { checkNames, invalid } from "./errors.ts";
 import { concurrencyKeyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import type { KeepSettings } from "./retention-types.ts";
+import { isoDuration, isRecurring, SCHEDULE_OPTIONS, timeFields, type WireFields } from "./schedule-fields.ts";
 import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
-
-/** The clock reading from which `schedule_time` was counted. JSON omits a symbol, so an outbox row keeps only the instant. */
-export const COUNTED_FROM = Symbol("counted from");
-
-export type WireFields = Readonly<Record<string, unknown>> & { readonly [COUNTED_FROM]?: number };
 
 // oxfmt-ignore
 export const SETTINGS: readonly (keyof JobSettings)[] = [
   "retry", "timeout", "heartbeatTimeout", "priority", "queue", "concurrencyKey", "maxConcurrent", "delivery", "overlap", "misfire", "tags",
   "labels", "description", "owner", "rate", "burst", "keep", "largeValues",
 ];
-export const ONE_OFF_OPTIONS = ["key", "in", "at", "traceparent", ...SETTINGS];
-export const ENQUEUE_OPTIONS = [...ONE_OFF_OPTIONS, "cron", "every", "timezone"];
+export const ONE_OFF_OPTIONS = ["key", "in", "at", "timezone", "traceparent", ...SETTINGS];
+export const ENQUEUE_OPTIONS = ["key", "in", ...SCHEDULE_OPTIONS, "traceparent", ...SETTINGS];
 const RETRY_OPTIONS: readonly (keyof RetrySettings)[] = ["attempts", "delay", "maxDelay", "backoff", "multiplier", "jitter", "invalid"];
 const KEEP_OPTIONS = ["completed", "failed"] as const;
 const DEFAULT_MAX_DELAY_MS = 300_000;
-const TIMES = ["in", "at", "cron", "every"] as const;
 
 export function checkDefinition(job: JobDefinition, field = "job"): void {
   if (typeof job?.type !== "string" || !isObject(job.options)) throw invalid(field, "expected a definition from defineJob()");
@@ -38,27 +33,26 @@ export function isUnique(defaults: Pick<EnqueueOptions, "unique">, own: Pick<Enq
   return unique !== undefined;
 }
 
-/** Converts a duration to ISO 8601. */
-export function isoDuration(value: Duration | undefined, field: string): string | undefined {
-  return value === undefined ? undefined : `PT${durationMsOf(value, field) / 1_000}S`;
-}
-
 /** The job's concurrency key, if that orders it. */
 export function orderKeyOf({ concurrency_key: key, max_concurrent: limit }: WireFields): string | undefined {
   return typeof key === "string" && (limit ?? 1) === 1 ? key : undefined;
 }
 
 /** All fields except the id, namespace and payload. */
-export function jobFields(link: ClusterLink, job: JobDefinition, options: EnqueueOptions): Record<string, unknown> {
+export function jobFields(
+  link: ClusterLink,
+  job: JobDefinition,
+  options: EnqueueOptions,
+  time = timeFields(options, link.system.wallMs()),
+): Record<string, unknown> {
   const fields = { job_type: job.type, keep_result: true };
   if (mayHaveSettings(job.options) || mayHaveSettings(options)) {
     link.noteQueue(addDefined(fields, settingFields(job.options, options))["queue"]);
-    if ((options.cron ?? options.every) === undefined) link.noteOrderingKey(orderKeyOf(fields), (fields as WireFields)["queue"]);
+    if (!isRecurring(options)) link.noteOrderingKey(orderKeyOf(fields), (fields as WireFields)["queue"]);
   }
   if ("retry" in fields) warnOfCap(link, job, options);
-  const nowMs = link.system.wallMs();
-  addDefined(fields, timeFields(options, nowMs));
-  return options.in !== undefined && "schedule_time" in fields ? Object.assign(fields, { [COUNTED_FROM]: nowMs }) : fields;
+  const isOneOff = !isRecurring(options) && options.before === undefined;
+  return addDefined(Object.assign(fields, time), { traceparent: isOneOff ? traceparentOf(options.traceparent) : undefined });
 }
 
 /** Other job queues let a backoff grow without limit, so a policy that was copied from one gives up far sooner than its author expects. */
@@ -94,6 +88,7 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     retry: get("retry") === undefined ? undefined : retryFields(defaults.retry ?? {}, own.retry ?? {}),
     timeout: isoDuration(get("timeout"), "timeout"),
     heartbeat_timeout: isoDuration(get("heartbeatTimeout"), "heartbeatTimeout"),
+    expires: isoDuration(get("expires"), "expires"),
     priority: get("priority"),
     queue: get("queue"),
     concurrency_key: concurrencyKeyText(get("concurrencyKey")),
@@ -151,28 +146,4 @@ function retryFields(defaults: RetrySettings, own: RetrySettings): WireFields {
     multiplier: own.multiplier ?? defaults.multiplier,
     jitter: own.jitter ?? defaults.jitter,
   };
-}
-
-function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
-  const { at, cron, every, timezone } = options;
-  const [first, second] = TIMES.filter((name) => options[name] !== undefined);
-  if (second !== undefined) throw invalid(second, `can't be combined with \`${first}\``);
-  // Reject an undefined time such as `{ at: undefined }`, except for `in`. It is probably a mistake, and the job would run immediately.
-  const missing = first === undefined && TIMES.find((name) => name !== "in" && name in options);
-  if (missing) throw invalid(missing, "is undefined; to run the job now, leave the option out");
-  if (timezone !== undefined && cron === undefined) throw invalid("timezone", "only applies to `cron`");
-  if (first === "cron" || first === "every") {
-    if (options.key === undefined) throw invalid("key", "a recurring job needs a key, or every call would add another schedule");
-    return { schedule: { cron, every: isoDuration(every, "every"), timezone } };
-  }
-  const isPast = Number.isFinite(options.in) && Number(options.in) < 0;
-  const delayMs = options.in === undefined || isPast ? 0 : durationMsOf(options.in, "in");
-  const time = delayMs > 0 ? new Date(nowMs + delayMs) : at;
-  return { schedule_time: instantOf(time, first ?? "at"), traceparent: traceparentOf(options.traceparent) };
-}
-
-function instantOf(time: Date | string | undefined, field: string): string | undefined {
-  if (time === undefined || typeof time === "string") return time;
-  if (!Number.isFinite(time?.getTime?.())) throw invalid(field, 'expected a valid Date, or a text like "2027-03-27T09:00:00Z"');
-  return time.toISOString();
 }

@@ -1,4 +1,4 @@
-// Implements `enqueueMany`. If the call has a key, every job id is derived from that key. So if only part of the list was stored, repeating
+// Implements `enqueueMany`. If the list has a key, every job id is derived from that key. So if only part of the list was stored, repeating
 // the call adds the rest. The first item carries a hash of the list and is sent on its own, so a different list with the same key is
 // refused before anything is queued.
 
@@ -11,8 +11,9 @@ import { ONE_OFF_OPTIONS, checkDefinition, isUnique, jobFields } from "./fields.
 import { groupLabel, keyText, randomId } from "./ids.ts";
 import type { ClusterLink, FetchedJob } from "./link.ts";
 import { storedPayload } from "./payload.ts";
-import type { EnqueueManyOptions, JobDefinition, JobHandle } from "./types.ts";
-import { GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
+import { timeFields, type WireFields } from "./schedule-fields.ts";
+import type { EnqueueManyOptions, JobDefinition, JobHandle, JobItem, JobItemOptions } from "./types.ts";
+import { derivedId, GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
 import { idsToRunAgain } from "./finished-lists.ts";
 
@@ -28,6 +29,25 @@ export type ListWriter = Readonly<Record<"keep" | "keepUnfinished", (job: WireJo
 
 const OPTIONS = [...ONE_OFF_OPTIONS, "then", "thenPayload", "thenLabels"];
 
+const ITEM_OPTIONS = ["key", "in", "at", "timezone", "labels"];
+
+/**
+ * Gives one payload of `enqueueMany` its own key, time or labels.
+ *
+ * @example
+ * const items = users.map(({ id, timezone }) => jobItem(id, { key: `sale-${id}`, timezone, labels: { user: id } }));
+ * await pawl.enqueueMany(notify, items, { at: "2027-03-01T09:00" });
+ */
+export function jobItem<Payload>(payload: Payload, options: JobItemOptions): JobItem<Payload> {
+  checkNames(options, ITEM_OPTIONS);
+  return { [Symbol.toStringTag]: "JobItem", payload, options };
+}
+
+/** No payload can have this tag, and any copy of the library knows it. */
+function isItem(value: unknown): value is JobItem {
+  return (value as Partial<JobItem> | undefined)?.[Symbol.toStringTag] === "JobItem";
+}
+
 export async function prepareList(
   link: ClusterLink,
   job: JobDefinition,
@@ -41,27 +61,75 @@ export async function prepareList(
   const { then } = options;
   if ("then" in options || "thenPayload" in options || "thenLabels" in options) checkGroup(options, list.length);
   const key = "key" in options ? keyText(options.key) : undefined;
-  const fields = jobFields(link, job, options);
+  const fields = jobFields(link, job, options, {});
+  const own = itemFields(list, options, fields, link.system.wallMs());
+  const ownKeys = list.map((each, at) => (isItem(each) && "key" in each.options ? inItem(at, () => keyText(each.options.key)) : undefined));
+  const hasOwnKeys = ownKeys.some((each) => each !== undefined);
+  if (hasOwnKeys && key !== undefined) throw invalid("key", "give either the list a key, or its items; a group's items can't have keys");
   const summaryFields = then && jobFields(link, then, summaryOptions(then, options));
   const [summaryPayload, payloads] = await Promise.all([
     then && storedPayload(then, "thenPayload" in options ? options.thenPayload : { key }, "thenPayload"),
-    Promise.all(list.map((payload, at) => storedPayload(job, payload, `payloads.${at}`))),
+    Promise.all(list.map((each, at) => storedPayload(job, isItem(each) ? each.payload : each, `payloads.${at}`))),
   ]);
   for (const each of [fields, summaryFields ?? {}]) {
     if (isRelativeQueue(each["queue"])) each["queue"] = queueIn(await link.namespace(), each["queue"]);
   }
-  if (key === undefined) {
-    return { items: payloads.map((payload) => ({ ...fields, job_id: randomId(link.system), namespace: link.options.namespace, payload })) };
-  }
+  const itemsWith = (ids: readonly string[], namespace: string | undefined): WireJob[] =>
+    ids.map((id, at) => ({ ...fields, ...own[at], job_id: id, namespace, payload: payloads[at] }));
+  if (key === undefined && !hasOwnKeys)
+    return {
+      items: itemsWith(
+        list.map(() => randomId(link.system)),
+        link.options.namespace,
+      ),
+    };
   const namespace = await link.namespace();
+  if (key === undefined) {
+    const ids: string[] = [];
+    for (const each of ownKeys) ids.push(each === undefined ? randomId(link.system) : await derivedId(namespace, job.type, each));
+    return { items: itemsWith(ids, namespace), isUnique: isUnique(job.options, {}) };
+  }
   const label = await groupLabel(then?.type ?? null, payloads);
   const ids = await Promise.all(payloads.map((_, at) => itemId(namespace, job.type, key, at)));
-  const items = ids.map((id, at) => ({ ...fields, job_id: id, namespace, payload: payloads[at] }));
-  const keyed = { items, label, isUnique: isUnique(job.options, {}) };
+  const keyed = { items: itemsWith(ids, namespace), label, isUnique: isUnique(job.options, {}) };
   if (then === undefined) return keyed;
   const summary = { ...summaryFields, job_id: await summaryId(namespace, job.type, key, then.type), namespace, payload: summaryPayload };
   if (ids.length === 0) return { ...keyed, summary };
   return { ...keyed, summary: { ...summary, misfire: undefined, depends_on: ids.map((id) => ({ job_id: id, on: "completion" })) } };
+}
+
+/** Each item's time and labels. The list's `at` or `timezone` may be incomplete without an item's. */
+function itemFields(list: readonly unknown[], options: JobListOptions, { labels }: WireFields, nowMs: number): WireFields[] {
+  let common = list.length === 0 ? timeFields(options, nowMs) : undefined;
+  const times = Object.fromEntries(["in", "at"].flatMap((name) => (name in options ? [[name, options[name as "at"]]] : [])));
+  const fieldsOf = (own: JobItemOptions): WireFields => {
+    const hasTime = own.in !== undefined || "at" in own;
+    const timezone = own.timezone ?? (own.in === undefined ? options.timezone : undefined);
+    const time = timeFields({ ...own, ...(!hasTime && times), timezone }, nowMs);
+    if (own.labels === undefined) return time;
+    if (Object.prototype.toString.call(own.labels) !== "[object Object]")
+      throw invalid("labels", 'expected an object, like { user: "42" }');
+    return Object.assign(time, { labels: { ...(labels as object), ...own.labels } });
+  };
+  return list.map((each, at) => (isItem(each) ? inItem(at, () => fieldsOf(each.options)) : (common ??= timeFields(options, nowMs))));
+}
+
+function inItem<T>(at: number, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw ofItem(at, error);
+  }
+}
+
+function ofItem(at: number, error: unknown): unknown {
+  if (!(error instanceof PawlError) || !hasCode(error, "invalid", "unprocessable")) return error;
+  return new PawlError(error.code, `item ${at}: ${error.message}`, { field: error.field, outcome: error.outcome });
+}
+
+/** A random id has no colon. */
+function hasKey({ job_id: id }: WireJob): boolean {
+  return id.includes(":");
 }
 
 /** A summary gets its items' results, so the call's labels and `keep` follow them. What the summary sets itself wins. */
@@ -106,17 +174,18 @@ async function checkSummary(link: ClusterLink, id: string, label: string | undef
 
 export async function sendList(link: ClusterLink, writer: ListWriter, list: JobList): Promise<object> {
   const { items, summary, label } = list;
-  const again = list.isUnique ? await idsToRunAgain(link, summary === undefined ? items : [...items, summary]) : new Set<string>();
-  const keep = async (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
-    if (!again.has(job.job_id)) return writer.keep(job, hasKey);
-    if (job.job_id !== summary?.job_id) return writer.keepUnfinished(job, hasKey);
+  let again: ReadonlySet<string> = new Set(list.isUnique && label === undefined ? items.filter(hasKey).map((job) => job.job_id) : []);
+  if (list.isUnique && label !== undefined) again = await idsToRunAgain(link, summary === undefined ? items : [...items, summary]);
+  const keep = async (job: WireJob): Promise<JobHandle> => {
+    if (!again.has(job.job_id)) return writer.keep(job, hasKey(job));
+    if (job.job_id !== summary?.job_id) return writer.keepUnfinished(job, true);
     // What a job depends on can't change.
     await writer.remove(job.job_id);
-    return writer.keep(job, hasKey);
+    return writer.keep(job, true);
   };
   const stored: JobHandle[] = [];
   const keepLabelled = async (job: WireJob): Promise<JobHandle> => {
-    const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [GROUP_LABEL]: label } }, true);
+    const handle = await keep({ ...job, labels: { ...(job["labels"] as object), [GROUP_LABEL]: label } });
     if (handle.status === "kept") checkSameList(handle.id, await link.job(handle.id), label);
     return handle;
   };
@@ -124,18 +193,18 @@ export async function sendList(link: ClusterLink, writer: ListWriter, list: JobL
   try {
     if (label !== undefined && items[0] !== undefined) stored.push(await keepLabelled(items[0]));
     while (stored.length < items.length) {
-      const slice = items.slice(stored.length, stored.length + libraryLimits.sliceJobs);
+      const from = stored.length;
       const failures: unknown[] = [];
-      for (const reply of await Promise.allSettled(slice.map((job) => keep(job, label !== undefined)))) {
+      for (const [at, reply] of (await Promise.allSettled(items.slice(from, from + libraryLimits.sliceJobs).map(keep))).entries()) {
         if (reply.status === "fulfilled") stored.push(reply.value);
-        else failures.push(reply.reason);
+        else failures.push(ofItem(from + at, reply.reason));
       }
       if (failures.length > 0) throw failures.find((each) => each instanceof PawlError && each.outcome === "unknown") ?? failures[0];
     }
     return summary === undefined ? { items: stored } : { items: stored, summary: await keepLabelled(summary) };
   } catch (error) {
     if (stored.length === 0 || !(error instanceof PawlError)) throw error;
-    const repeat = label === undefined ? "would queue them again, because it has no key" : "adds only what is missing";
+    const repeat = items.every(hasKey) ? "adds only what is missing" : "would queue them again, because it has no key";
     const message = `${error.message} (at least ${stored.length} of ${items.length} items are queued; repeating the call ${repeat})`;
     throw new PawlError(error.code, message, { field: error.field, outcome: "unknown", cause: error });
   }

@@ -1,6 +1,7 @@
 // Counts and lists the jobs of `pawl.jobs`.
 
 import { keyIn } from "../base/derived-ids.ts";
+import { joinLabels } from "../base/label-lists.ts";
 import { textOf } from "../client/caller.ts";
 import { batchIds } from "../client/find-jobs.ts";
 import { TransportError, type TransportResponse } from "../client/transport.ts";
@@ -11,6 +12,7 @@ import { API, readJson, type ClusterLink } from "./link.ts";
 import { queueIn } from "./queue-names.ts";
 
 export const unfinishedStatuses = ["scheduled", "waiting", "running", "retrying", "sleeping", "paused"] as const;
+const COUNTED = [...unfinishedStatuses, "failed"] as const;
 const PAGE_JOBS = 100;
 const SORTS = { newest: "-time", oldest: "time" } as const;
 const LETTER_CURSOR = "t:";
@@ -22,7 +24,7 @@ export type SetFilter = JobSetFilter<JobSetStatus> & JobSetListOptions & { reado
 type Query = Readonly<Record<string, string | undefined>>;
 type Page<Item> = { readonly items: readonly Item[]; readonly cursor: string | undefined };
 type Letter = { readonly job_id: string; readonly error: string; readonly cursor?: string };
-type Count = { readonly total: number; readonly complete: boolean; readonly cursor?: string };
+type Count = Readonly<Record<JobSetStatus, number>> & { readonly complete: boolean; readonly cursor?: string };
 type Job = {
   readonly job_id: string;
   readonly job_type: string;
@@ -51,34 +53,33 @@ export class JobSetReader {
     return { namespace, job_type: this.scope.type, queue: queueIn(namespace, this.scope.queue) };
   }
 
-  async counts(withCompleted: boolean): Promise<JobSetCounts> {
-    const { items } = await this.get("job-types", {}, readPage<JobSetCounts>);
-    const sum = (name: keyof JobSetCounts): number => items.reduce((total, type) => total + type[name], 0);
-    const counts = Object.fromEntries([...unfinishedStatuses, "failed" as const].map((name) => [name, sum(name)])) as JobSetCounts;
-    return withCompleted ? Object.assign(counts, { completed: await this.countCompleted() }) : counts;
-  }
-
-  private async countCompleted(): Promise<number> {
+  async counts(filter: SetFilter, withCompleted: boolean): Promise<JobSetCounts> {
+    const { status, labels = {}, error, id } = filter;
+    const wanted = new Set<JobSetStatus>([...(status ? [status] : COUNTED), ...(withCompleted ? ["completed" as const] : [])]);
+    const counts = Object.fromEntries([...COUNTED, ...wanted].map((name) => [name, 0])) as Record<JobSetStatus, number>;
+    if (id !== undefined) {
+      for (const each of wanted) for await (const _ of this.entries({ ...filter, status: each })) counts[each]++;
+      return counts;
+    }
+    const query = { status: [...wanted].join(), labels: labelsText(labels), error };
     let count: Count | undefined;
-    do count = await this.get("counts/jobs", { status: "completed", cursor: count?.cursor }, readJson<Count>);
+    do count = await this.get("counts/statuses", { ...query, cursor: count?.cursor }, readJson<Count>);
     while (!count.complete);
-    return count.total;
+    for (const name of wanted) counts[name] = count[name];
+    return counts;
   }
 
   async *list(filter: SetFilter): AsyncGenerator<JobSetEntry<never>> {
     let left = filter.limit ?? Number.POSITIVE_INFINITY;
     for await (const entry of this.entries(filter)) {
-      // The API filters by one label, so the others are checked here.
-      if (Object.entries(filter.labels ?? {}).some(([name, value]) => entry.labels[name] !== value)) continue;
       yield entry;
       if (--left === 0) return;
     }
   }
 
   private async *entries({ status, labels = {}, error, id, details, order, limit, after }: SetFilter): AsyncGenerator<JobSetEntry<never>> {
-    const [label, otherLabel] = Object.entries(labels).map((pair) => pair.join("="));
     const sort = order && id === undefined ? SORTS[order] : undefined;
-    const paging = { label, sort, limit: String(otherLabel === undefined ? Math.min(limit ?? PAGE_JOBS, PAGE_JOBS) : PAGE_JOBS) };
+    const paging = { labels: labelsText(labels), sort, limit: String(Math.min(limit ?? PAGE_JOBS, PAGE_JOBS)) };
     const content = { payload: "true", details: details === true ? "true" : undefined };
     const beginsAtLetters = status === "failed" || (status === undefined && after?.startsWith(LETTER_CURSOR) === true);
     if (!beginsAtLetters) {
@@ -119,6 +120,10 @@ export class JobSetReader {
       return this.link.caller.run({ method: "GET", path }, read);
     });
   }
+}
+
+function labelsText(labels: Readonly<Record<string, string>>): string | undefined {
+  return joinLabels(Object.entries(labels).map((pair) => pair.join("="))) || undefined;
 }
 
 export async function readPage<Item>(response: TransportResponse): Promise<Page<Item>> {

@@ -10,7 +10,7 @@ export type JobSetCounts = {
   /** Between two attempts. */
   readonly retrying: number;
   readonly sleeping: number;
-  /** Paused by an operator. The jobs of a paused queue are waiting. */
+  /** Paused by `pause()` or an operator. The jobs of a paused queue are waiting. */
   readonly paused: number;
   /** Dead letters: failed for good, and not yet redriven or set aside. */
   readonly failed: number;
@@ -125,6 +125,8 @@ export type DeadLetterSetFilter = JobSetFilter<"failed"> & {
   readonly error?: string;
 };
 
+type ListFilter = (JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter;
+
 /** What a bulk call did. */
 export type JobSetChange = {
   /** How many jobs it changed. */
@@ -164,12 +166,19 @@ type RedriveSettings = {
 
 /** What `pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits. */
 export type JobSet<Payload = unknown> = {
-  /** Exact, and cheap enough to call every second. `{ completed: true }` adds the completed jobs that haven't expired. */
-  counts(options?: { readonly completed?: boolean | undefined } | Ignored): Promise<JobSetCounts & { readonly completed?: number }>;
+  /**
+   * Exact. `{ completed: true }` adds the completed jobs that haven't expired. With a `status`, the other counts are 0. Without `labels` or
+   * `error`, it is cheap enough to call every second.
+   */
+  counts(
+    options?: (ListFilter & { readonly completed?: boolean | undefined }) | Ignored,
+  ): Promise<JobSetCounts & { readonly completed?: number; readonly cancelled?: number }>;
   /** Fetches pages as you iterate. Without a status, it yields the unfinished jobs, and then the dead letters. */
-  list(
-    filter?: ((JobSetFilter<JobSetStatus> & { readonly id?: string }) | DeadLetterSetFilter) & JobSetListOptions,
-  ): AsyncIterable<JobSetEntry<Payload>>;
+  list(filter?: ListFilter & JobSetListOptions): AsyncIterable<JobSetEntry<Payload>>;
+  /** Keeps the jobs from starting until you resume them. Runs that have begun continue, retries included. Later jobs aren't paused. */
+  pause(filter?: Pick<JobSetFilter, "labels"> & DryRunOption): Promise<JobSetChange>;
+  /** Lets paused jobs start again, also those that an operator has paused. */
+  resume(filter?: Pick<JobSetFilter, "labels"> & DryRunOption): Promise<JobSetChange>;
   /** Continues dead letters, with their keys, steps and checkpoints. With `steps: "fresh"`, they start over. */
   redrive(options?: DeadLetterSetFilter & RedriveSettings & DryRunOption): Promise<JobSetChange>;
   /** Ends the backoffs of retrying jobs, without adding a run. To end sleeps or delays instead, pass their status. */

@@ -14,8 +14,8 @@ import { API, type ClusterLink } from "./link.ts";
 import type { JobDefinition } from "./types.ts";
 
 const REFUSALS: ReadonlySet<string> = new Set(["not_found", "conflict", "superseded", "gone", "unprocessable"]);
-const LIST_OPTIONS = ["error", "id", "details", "order", "limit", "after"];
 
+type Operate = (action: string, isDry: boolean, select: object, options?: object) => Promise<JobSetChange>;
 type Operation = {
   readonly operation_id: string;
   readonly status: string;
@@ -38,7 +38,7 @@ export function scopeOf(given: readonly JobDefinition[]): SetScope {
 
 export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): JobSet<never> {
   const reader = new JobSetReader(link, scope, life);
-  const operate = async (action: string, isDry: boolean, select: object, options: object = {}): Promise<JobSetChange> => {
+  const operate: Operate = async (action, isDry, select, options = {}) => {
     const begun = await life.call(async () => {
       const body = { action, select: { ...(await reader.scopeFields()), ...select }, ...options, ...(isDry && { dry_run: true }) };
       return link.json<Operation>({ method: "POST", path: `${API}/operations`, body, change: true });
@@ -61,14 +61,13 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
   return {
     async counts(options = {}, ...more: unknown[]) {
       checkNoMore("counts", more);
-      checkNames(options, ["completed"]);
-      return reader.counts(flagIn(options, "completed"));
+      checkListFilter(options as SetFilter, ["completed"]);
+      return reader.counts(options as SetFilter, flagIn(options, "completed"));
     },
     list(filter = {}, ...more: unknown[]) {
       checkNoMore("list", more);
-      checkFilter(filter, [...unfinishedStatuses, "failed", "completed", "cancelled"], LIST_OPTIONS);
+      checkListFilter(filter, ["details", "order", "limit", "after"]);
       checkListOptions(filter);
-      if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
       return reader.list(filter);
     },
     async redrive(options = {}, ...more: unknown[]) {
@@ -85,6 +84,8 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       checkFilter(filter, ["retrying", "sleeping", "scheduled"], ["dryRun"]);
       return operate("wake", isDry, { labels: filter.labels, status: filter.status });
     },
+    pause: (...given: unknown[]) => pauseOrResume(operate, "pause", given),
+    resume: (...given: unknown[]) => pauseOrResume(operate, "resume", given),
     async cancel(options = {}, ...more: unknown[]) {
       const isDry = isDryRun("cancel", options, more);
       checkFilter(options, unfinishedStatuses, ["running", "final", "dryRun"]);
@@ -102,6 +103,13 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       return operate("put_aside", isDry, { labels: options.labels, error: options.error }, { reason: options.reason });
     },
   };
+}
+
+async function pauseOrResume(operate: Operate, action: string, [filter = {}, ...more]: readonly unknown[]): Promise<JobSetChange> {
+  const isDry = isDryRun(action, filter, more);
+  checkNames(filter, ["labels", "dryRun"], "filter");
+  checkFilter(filter as SetFilter, [], ["dryRun"]);
+  return operate(action, isDry, { labels: (filter as SetFilter).labels });
 }
 
 function isDryRun(method: string, filter: unknown, more: readonly unknown[]): boolean {
@@ -135,6 +143,11 @@ function checkFilter(filter: SetFilter, statuses: readonly JobSetStatus[], more:
   if ("labels" in filter && !(isObject(filter.labels) && Object.values(filter.labels).every((value) => typeof value === "string"))) {
     throw invalid("labels", "expected an object whose values are texts");
   }
+}
+
+function checkListFilter(filter: SetFilter, more: readonly string[]): void {
+  checkFilter(filter, [...unfinishedStatuses, "failed", "completed", "cancelled"], ["error", "id", ...more]);
+  if ("error" in filter && filter.status !== "failed") throw invalid("error", 'only applies with status: "failed"');
 }
 
 function checkListOptions({ details, order, limit, after, id }: SetFilter): void {

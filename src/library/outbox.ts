@@ -12,7 +12,8 @@ import { randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { cancelFlags, idFor, prepareJob, prepareSet } from "./prepare.ts";
 import type { OutboxEraser } from "./retention-types.ts";
-import { prepareSignal } from "./signals.ts";
+import { asWrittenAt } from "./schedule-fields.ts";
+import { prepareSignal, type SignalBody } from "./signals.ts";
 import type { EnqueueOptions, JobDefinition, JobOutbox, JobReference, OutboxTransaction } from "./types.ts";
 import type { SignalSender } from "./workflow-types.ts";
 
@@ -43,7 +44,8 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
   const write = async <T>(preparing: Eventually<T>, rowOf: (prepared: T) => readonly [WireJob, Instructions?]): Promise<JobReference> => {
     const wasOpen = hasOpenTransaction(transaction);
     return andThen(preparing, async (prepared) => {
-      const [{ job_id: id, ...fields }, pawl] = rowOf(prepared);
+      const [job, pawl] = rowOf(prepared);
+      const { job_id: id, ...fields } = asWrittenAt(job, link.system.wallMs());
       if (wasOpen && !hasOpenTransaction(transaction)) throw invalid("transaction", ENDED);
       const receipt = pawl?.idempotency_key ?? outboxReceipt(link.system.wallMs());
       await insert(transaction, id, ascii(JSON.stringify({ ...fields, pawl })));
@@ -67,8 +69,9 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
     async signal(...given: readonly unknown[]) {
       const { to, isRun, body } = prepareSignal(link, given);
       if (isRun) throw invalid("job", "an outbox can signal a job, but not a run");
+      const started = ({ start }: SignalBody): unknown => start && asWrittenAt(start as WireJob, link.system.wallMs());
       const pawl = { signal: true, idempotency_key: randomId(link.system) };
-      return { id: (await write(both(to, body), ([id, own]) => [{ job_id: id, ...own }, pawl])).id };
+      return { id: (await write(both(to, body), ([id, own]) => [{ job_id: id, ...own, start: started(own) }, pawl])).id };
     },
     async cancel(job, key, options, ...more: unknown[]) {
       checkNoMore("cancel", more);

@@ -2,10 +2,11 @@
 
 import type { ReplaceParameters, WireJob } from "./changes.ts";
 import { checkNames, flagIn, invalid } from "./errors.ts";
-import { ENQUEUE_OPTIONS, checkDefinition, isoDuration, isUnique, jobFields } from "./fields.ts";
+import { ENQUEUE_OPTIONS, checkDefinition, isUnique, jobFields } from "./fields.ts";
 import { keyText, randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { checkedPayload } from "./payload.ts";
+import { isoDuration, isRecurring } from "./schedule-fields.ts";
 import type { EnqueueOptions, JobDefinition, SetJobOptions } from "./types.ts";
 import { derivedId } from "../base/derived-ids.ts";
 import { andThen, type Eventually } from "../base/eventually.ts";
@@ -44,7 +45,7 @@ export function prepareSet(link: ClusterLink, job: JobDefinition, payload: unkno
   checkNames(options, SET_OPTIONS);
   const { atLatest, restart, keepSignals, ...others } = options;
   if (keepSignals === true && restart !== true) throw invalid("keepSignals", "needs restart: true");
-  if (atLatest !== undefined && (options.cron ?? options.every) !== undefined) throw invalid("atLatest", "only applies to a one-off job");
+  if (atLatest !== undefined && isRecurring(options)) throw invalid("atLatest", "only applies to a one-off job");
   const parameters = {
     at_latest: isoDuration(atLatest, "atLatest"),
     declare_type: true,

@@ -4,7 +4,7 @@
 import { durationMsOf } from "../base/duration-option.ts";
 import type { Queue } from "../client/types.ts";
 import { checkNames, checkNoMore, hasCode, invalid } from "./errors.ts";
-import { isoDuration } from "./fields.ts";
+import { isoDuration } from "./schedule-fields.ts";
 import { jobsHandle } from "./job-set.ts";
 import type { Lifetime } from "./lifetime.ts";
 import { API, type ClusterLink } from "./link.ts";

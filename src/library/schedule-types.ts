@@ -1,20 +1,16 @@
 // The public types of `setSchedules`.
 
-import type { Duration, JobDefinition, JobKey, JobSettings, PayloadOf } from "./types.ts";
+import type { ScheduleOptions } from "./schedule-options.ts";
+import type { JobDefinition, JobKey, JobSettings, PayloadOf } from "./types.ts";
 
-/** One recurring job of a set. It needs either `cron` or `every`. */
-export type Schedule<Job extends JobDefinition = JobDefinition> = JobSettings & {
-  /** The definition to run. */
-  readonly job: Job;
-  /** Names the job within its type, as in `set`. Defaults to the set's name, so you need it only to schedule one type twice. */
-  readonly key?: JobKey;
-  /** A cron schedule, such as "0 8 * * *". */
-  readonly cron?: string;
-  /** An interval, such as "15m". */
-  readonly every?: Duration;
-  /** The time zone for `cron`, such as "Europe/Berlin". Defaults to UTC. */
-  readonly timezone?: string | undefined;
-} & (undefined extends PayloadOf<Job> ? Partial<SchedulePayload<Job>> : SchedulePayload<Job>);
+/** One recurring job of a set. */
+export type Schedule<Job extends JobDefinition = JobDefinition> = JobSettings &
+  ScheduleOptions & {
+    /** The definition to run. */
+    readonly job: Job;
+    /** Names the job within its type, as in `set`. Defaults to the set's name, so you need it only to schedule one type twice. */
+    readonly key?: JobKey;
+  } & (undefined extends PayloadOf<Job> ? Partial<SchedulePayload<Job>> : SchedulePayload<Job>);
 
 type SchedulePayload<Job extends JobDefinition> = {
   /** What each run gets. */

@@ -5,15 +5,16 @@ import { advice, isObject } from "../base/values.ts";
 import { scheduleSetCalls } from "../client/schedule-sets.ts";
 import type { ScheduleSetBody } from "../protocol/schedule-sets.ts";
 import { checkNames, invalid } from "./errors.ts";
-import { checkDefinition, jobFields, SETTINGS, type WireFields } from "./fields.ts";
+import { checkDefinition, jobFields, SETTINGS } from "./fields.ts";
 import { keyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { storedPayload } from "./payload.ts";
+import { isRecurring, SCHEDULE_OPTIONS, type WireFields } from "./schedule-fields.ts";
 import type { Schedule, ScheduleChanges, SetSchedulesOptions } from "./schedule-types.ts";
 import type { OrderedCalls } from "./ordering.ts";
 import { queueIn } from "./queue-names.ts";
 
-const FIELDS = ["job", "payload", "key", "cron", "every", "timezone", ...SETTINGS];
+const FIELDS = ["job", "payload", "key", ...SCHEDULE_OPTIONS.filter((name) => name !== "at"), ...SETTINGS];
 
 export function setSchedules(
   link: ClusterLink,
@@ -53,7 +54,7 @@ async function prepareSchedule(link: ClusterLink, name: string, schedule: Schedu
   checkNames(schedule, FIELDS, field);
   const { job, payload: given, ...options } = schedule;
   checkDefinition(job, `${field}.job`);
-  if ((options.cron ?? options.every) === undefined) throw invalid(field, "needs `cron` or `every`");
+  if (!isRecurring(options)) throw invalid(field, "needs `cron` or `every`, or else `rrule`, `when` or `anyOf`");
   const key = keyText("key" in options ? options.key : name);
   const fields = jobFields(link, job, { ...options, key });
   const payload = await storedPayload(job, given, `${field}.payload`);

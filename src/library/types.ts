@@ -5,6 +5,7 @@ import type { WorkflowWait } from "../handler/workflow-types.ts";
 import type { StepFunctions } from "../handler/step-types.ts";
 import type { JobDetails, JobStatusOptions } from "./job-set-types.ts";
 import type { KeepSettings } from "./retention-types.ts";
+import type { ScheduleOptions } from "./schedule-options.ts";
 
 /** A text such as "30s", "1h30m" or "2 days", or a number of milliseconds. */
 export type Duration = string | number;
@@ -38,6 +39,8 @@ export type JobSettings = {
   readonly timeout?: Duration | undefined;
   /** Fails an attempt that doesn't call `ctx.heartbeat`, `progress`, `save` or `log` for this long. */
   readonly heartbeatTimeout?: Duration | undefined;
+  /** How late a run may still start an attempt, whatever has held it back. After that it is missed, or fails if an attempt has failed. */
+  readonly expires?: Duration | undefined;
   /** Which jobs start first when all workers are busy. Defaults to "medium". */
   readonly priority?: "high" | "medium" | "low" | undefined;
   /** The queue to wait in. With a name like ":mail", it belongs to your namespace, and `pawl.queue()` can limit and pause it. */
@@ -187,23 +190,20 @@ export type OneOffOptions = JobSettings & {
    * goes before waiting jobs with its concurrency key that were due later.
    */
   readonly at?: Date | string;
+  /** Lets `at` be a local time, such as "2027-03-27T09:00" in "Europe/Berlin". */
+  readonly timezone?: string | undefined;
   /** The W3C trace context for the handler. Defaults to the active OpenTelemetry span. A malformed value is ignored. */
   readonly traceparent?: string | undefined;
 };
 
-/** Options for `enqueue`. */
-export type EnqueueOptions = OneOffOptions & {
-  /** Prevents duplicates: while a job of this type has the key, even a finished job, no other is created. */
-  readonly key?: JobKey;
-  /** With "unfinished", the `key` prevents duplicates only until its job has finished. Defaults to the definition's. */
-  readonly unique?: "unfinished" | undefined;
-  /** Repeats the job on a cron schedule, such as "0 8 * * *". Needs a `key`. */
-  readonly cron?: string;
-  /** Repeats the job at this interval, such as "15m". Needs a `key`. */
-  readonly every?: Duration;
-  /** The time zone for `cron`, such as "Europe/Berlin". Defaults to UTC. */
-  readonly timezone?: string | undefined;
-};
+/** Options for `enqueue`. A recurring job needs a `key`. */
+export type EnqueueOptions = OneOffOptions &
+  ScheduleOptions & {
+    /** Prevents duplicates: while a job of this type has the key, even a finished job, no other is created. */
+    readonly key?: JobKey;
+    /** With "unfinished", the `key` prevents duplicates only until its job has finished. Defaults to the definition's. */
+    readonly unique?: "unfinished" | undefined;
+  };
 
 /** Options for `set`. */
 export type SetJobOptions = Omit<EnqueueOptions, "key" | "unique"> & {
@@ -221,6 +221,16 @@ export type SetJobOptions = Omit<EnqueueOptions, "key" | "unique"> & {
 export type EnqueueManyOptions = OneOffOptions & {
   /** Names the list. Repeating the call then adds only the items that are missing, and a different list is refused. */
   readonly key?: JobKey;
+};
+
+/** What an item of `enqueueMany` can have of its own. Its `labels` are added to the list's, and its `key` is one like that of `enqueue`. */
+export type JobItemOptions = Pick<EnqueueOptions, "key" | "in" | "at" | "timezone" | "labels">;
+
+/** What `jobItem` returns. */
+export type JobItem<Payload = unknown> = {
+  readonly [Symbol.toStringTag]: "JobItem";
+  readonly payload: Payload;
+  readonly options: JobItemOptions;
 };
 
 type SummaryPayload<Payload> = {
@@ -439,13 +449,13 @@ export type Pawl = {
   /** Adds a group of up to 1,000 jobs, and a summary job (`then`) that runs when all have ended. */
   enqueueMany<Job extends JobDefinition, Summary extends JobDefinition>(
     job: Job,
-    payloads: Iterable<PayloadOf<Job>>,
+    payloads: Iterable<PayloadOf<Job> | JobItem<PayloadOf<Job>>>,
     options: JobGroupOptions<Summary>,
   ): Promise<JobGroup<ResultOf<Job>, ResultOf<Summary>>>;
-  /** Adds one job for each payload. All are validated first, but they are stored in batches, so pass a `key` if you will retry. */
+  /** Adds one job for each payload or `jobItem`. They are stored in batches, so give the list or each item a `key` if you will retry. */
   enqueueMany<Job extends JobDefinition>(
     job: Job,
-    payloads: Iterable<PayloadOf<Job>>,
+    payloads: Iterable<PayloadOf<Job> | JobItem<PayloadOf<Job>>>,
     options?: EnqueueManyOptions,
   ): Promise<EnqueuedJobs<ResultOf<Job>>>;
   /**

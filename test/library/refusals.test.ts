@@ -16,7 +16,7 @@ test("a misplaced or unknown argument sends nothing", async () => {
   const handles: unknown[] = [pawl, pawl.jobs(pay), pawl.queue("q"), pawl.group(pay, 1), pawl.outbox(() => assert.fail("inserted"))];
   const [own, set, queue, group, outbox] = handles as [Loose, Loose, Loose, Loose, Loose];
   const calls: [Loose, string, ...unknown[]][] = [
-    ...["cancel", "wake", "redrive", "setAside", "list", "counts"].map((name): [Loose, string, object, object] => [
+    ...["cancel", "wake", "redrive", "setAside", "list", "counts", "pause", "resume"].map((name): [Loose, string, object, object] => [
       set,
       name,
       {},
@@ -24,7 +24,7 @@ test("a misplaced or unknown argument sends nothing", async () => {
     ]),
     [set, "cancel", {}, "user=42"],
     [set, "cancel", { dryRun: "false" }],
-    [set, "counts", { labels }],
+    [set, "counts", { label: "user=42" }],
     [own, "cancel", pay, 1, { dry_run: true }],
     [own, "cancel", pay, 1, { labels }],
     [own, "cancel", pay, 1, {}, { running: true }],
@@ -45,6 +45,8 @@ test("a misplaced or unknown argument sends nothing", async () => {
     [group, "cancel", {}, { running: true }],
     [group, "summarize", { dryRun: true }],
     [outbox, "cancel", pay, 1, { dryRun: true }],
+    [outbox, "erase", { label: "user=42", cancel: true }],
+    [outbox, "erase", { label: "user=42" }, { dryRun: true }],
     [outbox, "enqueue", pay, 1, {}, { key: 1 }],
   ];
   for (const [handle, name, ...given] of calls) {

@@ -108,6 +108,7 @@ viewer     list       GET    /api/v1/operations
 viewer     list       GET    /api/v1/operations/1
 viewer     list       POST   /api/v1/operations/preview              {"action":"pause","select":{}}
 viewer     list       GET    /api/v1/counts/jobs
+viewer     list       GET    /api/v1/counts/statuses
 viewer     list       GET    /api/v1/counts/executions
 viewer     list       GET    /api/v1/suggestions?field=label
 submitter  any        POST   /api/v1/operations/1/cancel

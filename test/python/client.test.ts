@@ -14,6 +14,7 @@ await test("the Python client leaves a silent member", options, () => runUnittes
 await test("the Python job library reads values back, derives ids and refuses old servers", options, () => runUnittest("test_library.py"));
 
 await test("a Python test moves the clock of the real scheduler", options, () => runUnittest("test_clock.py"));
+await test("Python has whole schedules, and runs campaigns", options, () => runUnittest("test_campaigns.py"));
 await test("Python fits settings to the API, and warns of those without effect", options, () => runUnittest("test_settings.py"));
 await test("Python's hooks follow failed and cancelled runs", options, () => runUnittest("test_hooks.py"));
 await test("Python runs workflows", options, () => runUnittest("test_workflows.py"));

@@ -1,8 +1,9 @@
 // Request and response schemas of counts, suggestions and previews of bulk operations.
 
-import Type from "typebox";
+import Type, { type TOptional } from "typebox";
 import { count, input, text } from "../../protocol/schema-parts.ts";
-import { executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
+import { listedStatuses, type ListedStatus } from "../../jobs/places.ts";
+import { deadLettersQuery, executionsQuery, jobsQuery, newOperation } from "../schemas.ts";
 import { cancelEffects } from "../../protocol/families.ts";
 
 const {
@@ -20,6 +21,17 @@ const { consistency, cursor, namespace, search } = ofJobs;
 const { action, select, steps, force, large_values: largeValues, dependants, final } = newOperation.properties;
 
 export const jobCountsQuery = input(ofJobs);
+const STATUS = `(?:${listedStatuses.join("|")})`;
+export const statusCountsQuery = input({
+  status: Type.Optional(
+    Type.String({
+      pattern: `^${STATUS}(,${STATUS}){0,${listedStatuses.length}}$`,
+      description: "Which to count, with commas between them. Default: all",
+    }),
+  ),
+  ...Type.Pick(jobsQuery, ["namespace", "job_type", "queue", "labels", "cursor", "consistency"]).properties,
+  error: deadLettersQuery.properties.error,
+});
 export const executionCountsQuery = input(ofExecutions);
 const field = Type.Optional(Type.Enum(["label", "owner"], { description: "The default is label" }));
 export const suggestionsQuery = input({ field, search, namespace, limit, cursor, consistency });
@@ -31,6 +43,8 @@ const progress = {
 };
 
 export const jobCounts = Type.Object({ total: count, finished: count, paused: count, failed: count, unknown: count, ...progress });
+const byStatus = Object.fromEntries(listedStatuses.map((status) => [status, Type.Optional(count)]));
+export const statusCounts = Type.Object({ ...(byStatus as Record<ListedStatus, TOptional<typeof count>>), ...progress });
 export const executionCounts = Type.Object({ total: count, failed: count, ...progress });
 export const suggestions = Type.Object({ values: Type.Array(text), more: Type.Boolean(), ...progress });
 export const operationPreview = Type.Object({

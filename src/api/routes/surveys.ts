@@ -1,9 +1,11 @@
 // Routes that scan a whole list: counts, suggestions and previews of bulk operations. A long scan takes several requests. The cursor
 // carries the counts so far, so any node can continue it, and the last response has the totals.
 
+import type { Static } from "typebox";
 import { PawlError } from "../../base/errors.ts";
+import { listedStatuses, type ListedStatus } from "../../jobs/places.ts";
 import type { Consistency } from "../../jobs/views.ts";
-import type { SurveyQuestion } from "../../jobs/views/surveys.ts";
+import type { StatusCounts, SurveyQuestion } from "../../jobs/views/surveys.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
@@ -23,6 +25,7 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
       answers: { 200: schemas.jobCounts },
       handle: ({ query, origin }) => count(backend, origin, { kind: "job_counts", filter: jobFilterOf(query) }, query),
     }),
+    statusCountsRoute(backend),
     route({
       ...reads("GET", `${PREFIX}/counts/executions`, "executions:read", "list"),
       isShared: true,
@@ -71,16 +74,66 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-type Counting = Exclude<SurveyQuestion, { kind: "suggestions" }>;
-type Options = { readonly cursor?: string; readonly consistency?: Consistency };
+function statusCountsRoute(backend: Backend): Route {
+  return route({
+    ...reads("GET", `${PREFIX}/counts/statuses`, "jobs:read", "list"),
+    isShared: true,
+    summary: "Counts jobs and their unfinished runs by status, as /job-types does, but also by label. `failed` counts dead letters",
+    query: schemas.statusCountsQuery,
+    answers: { 200: schemas.statusCounts },
+    handle: ({ query, origin }) => countStatuses(backend, origin, query),
+  });
+}
 
-async function count(backend: Backend, reader: Reader, question: Counting, { cursor, consistency }: Options): Promise<Result> {
+/** Without labels, the counts are kept. With them, one scan counts each job once, however it moves. Dead letters are read last. */
+async function countStatuses(backend: Backend, reader: Reader, query: Static<typeof schemas.statusCountsQuery>): Promise<Result> {
+  const { status, cursor, consistency, error, ...selection } = query;
+  const wanted = listedStatuses.filter((each) => status?.split(",").includes(each) !== false);
+  const [finished, unfinished] = [wanted.filter(isFinished), wanted.filter((each) => !isFinished(each) && each !== "failed")];
+  const filter = jobFilterOf(selection);
+  const [before, position] = splitCursor(cursor);
+  const counts: StatusCounts = Object.fromEntries(wanted.map((name, at) => [name, before[at] ?? 0]));
+  const add = (more: StatusCounts = {}, names = wanted): void =>
+    names.forEach((name) => (counts[name] = (counts[name] ?? 0) + (more[name] ?? 0)));
+  const isKept = filter.label === undefined;
+  let next: string | undefined;
+  if (finished.length > 0 || (!isKept && unfinished.length > 0)) {
+    const question = { kind: "job_counts", filter, byStatus: finished.length > 0 ? "all" : "unfinished", cursor: position } as const;
+    const { answer } = await read<"job_counts">(backend, reader, question, consistency);
+    add(answer.byStatus, isKept ? finished : wanted);
+    next = answer.cursor && [...Object.values(counts), answer.cursor].join(".");
+  }
+  const { namespaces, jobType, queue } = filter;
+  const place = { ...(namespaces && { namespaces }), ...(jobType && { jobType }), ...(queue && { queue }) };
+  if (next === undefined && isKept && wanted.some((each) => !isFinished(each))) {
+    const { types } = (await read(backend, reader, { kind: "job_types", ...place }, consistency)).answer;
+    for (const { completed: _, ...type } of types) add({ ...type, waiting: type.due + type.queued });
+  }
+  if (next === undefined && wanted.includes("failed") && (!isKept || error !== undefined)) {
+    const letters = { ...byJob(selection), namespace: selection.namespace, ...place, error };
+    counts.failed = (await read(backend, reader, { kind: "failures", filter: letters }, consistency)).answer.matching;
+  }
+  return { body: { ...counts, complete: next === undefined, cursor: next } };
+}
+
+function isFinished(status: ListedStatus): status is "completed" | "cancelled" {
+  return status === "completed" || status === "cancelled";
+}
+
+function splitCursor(cursor: string | undefined): [counts: number[], position: string | undefined] {
   const [, numbers = "", position] = /^((?:\d{1,15}\.)+)(\w:.+)$/s.exec(cursor ?? "") ?? [];
   if (cursor !== undefined && position === undefined) {
     throw new PawlError("invalid", "cursor: invalid; use the one from the previous response", { field: "cursor" });
   }
+  return [numbers.split(".").map(Number), position];
+}
+
+type Counting = Exclude<SurveyQuestion, { kind: "suggestions" }>;
+type Options = { readonly cursor?: string; readonly consistency?: Consistency };
+
+async function count(backend: Backend, reader: Reader, question: Counting, { cursor, consistency }: Options): Promise<Result> {
+  const [before, position] = splitCursor(cursor);
   const { answer, headers } = await read<Counting["kind"]>(backend, reader, { ...question, cursor: position }, consistency);
-  const before = numbers.split(".").map(Number);
   const sums = Object.fromEntries(Object.entries(answer.counts).map(([name, value], at) => [name, value + (before[at] ?? 0)]));
   const next = answer.cursor && [...Object.values(sums), answer.cursor].join(".");
   const ofPart = "sample" in answer && { sample: answer.sample, ...(answer.effects && { cancel_effects: answer.effects }) };

@@ -8,7 +8,7 @@ from ._definition import JobDefinition, define_job, define_workflow
 from ._details import CurrentStep, DeadLetterDetails, HookDetails, JobDetails
 from ._erasures import ErasedJobs, ErasureIncomplete
 from ._errors import JobFailed, OutcomeUnknown, PawlError, Rejected
-from ._groups import GroupHandle, GroupMember, GroupSnapshot
+from ._groups import GroupHandle, GroupMember, GroupSnapshot, JobItem
 from ._job import job
 from ._job_set import JobSet, JobSetChange, JobSetCounts, JobSetEntry, JobSetRefusal, ReleasedSummaries
 from ._library import EnqueuedJobs, JobGroup, JobOutbox, Pawl, connect
@@ -27,5 +27,5 @@ __all__ = [
     "define_workflow", "ReceivedSignal", "types", "GroupHandle", "GroupMember", "GroupSnapshot", "Schedule", "ScheduleChanges",
     "JobSet", "JobSetChange", "JobSetCounts", "JobSetEntry", "JobSetRefusal", "QueueHandle", "QueuePause", "QueueSnapshot",
     "ReleasedSummaries", "CurrentStep", "DeadLetterDetails", "HookDetails", "JobDetails",
-    "ErasedJobs", "ErasureIncomplete", "WorkOutcome", "stop_work", "stop_work_async",
+    "ErasedJobs", "ErasureIncomplete", "WorkOutcome", "stop_work", "stop_work_async", "JobItem",
 ]

@@ -1,14 +1,18 @@
-"""Acts on the jobs of one `enqueue_many` call by its key."""
+"""The items of `enqueue_many`, and what acts on the jobs of one such call by its key."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from datetime import datetime
-from typing import Any
+from datetime import datetime, tzinfo
+from typing import Any, Generic, TypeVar
 
+from ._caller import UNSET
 from ._client import Client
-from ._errors import Rejected
+from ._errors import Rejected, invalid
+from ._ids import Key, key_text
+from ._job import Duration
+from ._options import time_fields
 from ._results import JobHandle
 from ._runner import log
 
@@ -16,6 +20,32 @@ from ._runner import log
 _IDS_PER_READ = 50
 _FAILED = ("failed", "unknown")
 _FINISHED = (*_FAILED, "completed", "cancelled", "missed", "skipped")
+
+P = TypeVar("P")
+
+
+class JobItem(Generic[P]):
+    """One payload of `enqueue_many` with its own key, time or labels. The key is one like that of `enqueue`, and the labels are added."""
+
+    __slots__ = ("payload", "key", "_time", "_labels")
+
+    def __init__(
+        self, payload: P, *, key: Key = UNSET, in_: Duration | None = None, at: datetime | str = UNSET, timezone: str | tzinfo | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> None:
+        if labels is not None and not isinstance(labels, Mapping):
+            raise invalid("labels", 'must be a dict, like {"user": "42"}')
+        self.payload = payload
+        self.key = key if key is UNSET else key_text(key)
+        self._time = in_, at, timezone
+        self._labels = labels
+
+    def _fields(self, common: Mapping[str, Any], labels: Mapping[str, str], now: datetime) -> dict[str, Any]:
+        """`common` has the list's time. Its `at` or `timezone` may be incomplete without an item's."""
+        in_, at, zone = self._time
+        time = common if in_ is None and at is UNSET else {"in_": in_} if at is UNSET else {"in_": in_, "at": at}
+        fields = time_fields({**time, "timezone": common.get("timezone") if zone is None and in_ is None else zone}, now)
+        return fields if self._labels is None else {**fields, "labels": {**labels, **self._labels}}
 
 
 @dataclass(frozen=True)

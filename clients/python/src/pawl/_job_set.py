@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
@@ -22,6 +23,7 @@ UnfinishedStatus = Literal["scheduled", "waiting", "running", "retrying", "sleep
 JobSetStatus = Union[UnfinishedStatus, Literal["failed", "completed", "cancelled"]]
 
 UNFINISHED = ("scheduled", "waiting", "running", "retrying", "sleeping", "paused")
+COUNTED = (*UNFINISHED, "failed")
 SORTS = {None: None, "newest": "-time", "oldest": "time"}
 LETTER_CURSOR = "t:"
 PAGE_JOBS = 100
@@ -45,6 +47,8 @@ class JobSetCounts:
     failed: int
     #: With `completed=True`.
     completed: int | None = None
+    #: With `status="cancelled"`.
+    cancelled: int | None = None
 
 
 @dataclass(frozen=True)
@@ -117,18 +121,22 @@ class JobSet(Generic[P]):
         self._job = job
         self._queue = queue
 
-    def counts(self, *, completed: bool = False) -> JobSetCounts:
-        """Exact, and cheap enough to call every second. `completed` also counts the completed jobs that haven't expired."""
-        types = [*self._read("job-types")]
-        counts = {name: sum(each[name] for each in types) for name in (*UNFINISHED, "failed")}
-        return JobSetCounts(**counts, completed=self._count_completed() if completed else None)
+    def counts(
+        self, *, status: JobSetStatus = UNSET, labels: Mapping[str, str] = UNSET, error: str = UNSET, id: str = UNSET, completed: bool = False
+    ) -> JobSetCounts:
+        """Exact. `completed` adds the completed jobs that haven't expired. With a `status`, the other counts are 0.
 
-    def _count_completed(self) -> int:
+        Without `labels` or `error`, it is cheap enough to call every second.
+        """
+        given = _list_filter(status, labels, error, id)
+        wanted = dict.fromkeys([*(COUNTED if status is UNSET else [status]), *(["completed"] if completed else [])])
         count: dict[str, Any] = {}
-        while not count.get("complete"):
-            query = {**self._scope(), "status": "completed", "cursor": count.get("cursor")}
-            count = self._pawl.client._caller.json(Call("GET", "/api/v1/counts/jobs", query))
-        return int(count["total"])
+        if id is not UNSET:
+            count = {name: sum(1 for _ in self._entries({**given, "status": name}, {"limit": PAGE_JOBS}, None, False)) for name in wanted}
+        query = {**self._scope(), "status": ",".join(wanted), "labels": _labels_text(given), "error": given.get("error")}
+        while id is UNSET and not count.get("complete"):
+            count = self._pawl.client._caller.json(Call("GET", "/api/v1/counts/statuses", {**query, "cursor": count.get("cursor")}))
+        return JobSetCounts(**{**dict.fromkeys(COUNTED, 0), **{name: count[name] for name in wanted}})
 
     def list(
         self, *, status: JobSetStatus = UNSET, labels: Mapping[str, str] = UNSET, error: str = UNSET, id: str = UNSET,
@@ -141,16 +149,16 @@ class JobSet(Generic[P]):
         """
         check_details(details)
         _check_paging(order, limit, after, id)
-        given = _filter(status, (*UNFINISHED, "failed", "completed", "cancelled"), labels, error, id)
-        if "error" in given and status != "failed":
-            raise invalid("error", 'only applies with status="failed"')
-        wanted = given.get("labels", {})
-        # The API filters by one label, so the others are checked here.
-        label = next((f"{name}={value}" for name, value in wanted.items()), None)
-        page_jobs = min(limit, PAGE_JOBS) if limit and len(wanted) < 2 else PAGE_JOBS
-        found = self._entries(given, {"label": label, "sort": SORTS[order] if id is UNSET else None, "limit": page_jobs}, after, details)
-        matches = (entry for entry in found if wanted.items() <= entry.labels.items())
-        return matches if limit is None else islice(matches, limit)
+        paging = {"sort": SORTS[order] if id is UNSET else None, "limit": min(limit or PAGE_JOBS, PAGE_JOBS)}
+        return islice(self._entries(_list_filter(status, labels, error, id), paging, after, details), limit)
+
+    def pause(self, *, labels: Mapping[str, str] = UNSET, dry_run: bool = False) -> JobSetChange:
+        """Keeps the jobs from starting until you resume them. Runs that have begun continue, retries included. Later jobs aren't paused."""
+        return self._operate("pause", _filter(UNSET, (), labels), dry_run)
+
+    def resume(self, *, labels: Mapping[str, str] = UNSET, dry_run: bool = False) -> JobSetChange:
+        """Lets paused jobs start again, also those that an operator has paused."""
+        return self._operate("resume", _filter(UNSET, (), labels), dry_run)
 
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
@@ -226,6 +234,7 @@ class JobSet(Generic[P]):
 
     def _entries(self, given: Mapping[str, Any], paging: Mapping[str, Any], after: str | None, details: bool) -> Iterator[JobSetEntry[P]]:
         status, id = given.get("status"), given.get("id")
+        paging = {**paging, "labels": _labels_text(given)}
         content = {"payload": True, "details": details or None}
         if status != "failed" and not (status is None and after and after.startswith(LETTER_CURSOR)):
             which = {"status": status} if status in ("completed", "cancelled") else {"counted_as": status or ",".join(UNFINISHED)}
@@ -300,6 +309,17 @@ def _filter(status: Any, statuses: tuple[str, ...], labels: Any, error: Any = UN
         raise invalid("labels", "must be a dict whose values are texts")
     given = {"status": status, "labels": labels if labels is UNSET else dict(labels), "error": error, "id": id}
     return {name: value for name, value in given.items() if value is not UNSET}
+
+
+def _list_filter(status: Any, labels: Any, error: Any, id: Any) -> dict[str, Any]:
+    given = _filter(status, (*COUNTED, "completed", "cancelled"), labels, error, id)
+    if "error" in given and status != "failed":
+        raise invalid("error", 'only applies with status="failed"')
+    return given
+
+
+def _labels_text(given: Mapping[str, Any]) -> str | None:
+    return ",".join(re.sub(r"[,\\]", r"\\\g<0>", f"{name}={value}") for name, value in given.get("labels", {}).items()) or None
 
 
 def _check_paging(order: Any, limit: Any, after: Any, id: Any) -> None:

@@ -6,7 +6,7 @@ import os
 import re
 import time
 from collections import OrderedDict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields as fields_of
 from datetime import datetime, timezone as zones, tzinfo
 from functools import partial
@@ -21,14 +21,15 @@ from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._details import check_details, details_from
 from ._erasures import ERASURE_ROW, ErasedJobs, Erasure, checked_label, job_waiter
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid, old_server_refusal
-from ._groups import GroupHandle, ids_to_run_again
+from ._groups import GroupHandle, JobItem, ids_to_run_again
 from ._ids import Key, derive_id, group_label, key_text, new_id
 from ._job import Duration, to_timedelta
 from ._job_set import JobSet
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import (
-    ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, default_cap_seconds, is_unique, iso_duration, merge, queue_in, setting_fields, time_fields,
+    ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, RECURRING, as_written_at, default_cap_seconds, is_recurring, is_unique, iso_duration, merge, queue_in,
+    setting_fields, time_fields, traceparent_of,
 )
 from ._queues import QueueHandle
 from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, read_output, result_of, wait_for_outcome
@@ -134,6 +135,7 @@ class Pawl:
     ) -> JobHandle[R]:
         """Adds a job, which is due now unless you pass a time or a schedule. If its `key` is taken, returns the existing job.
 
+        It also takes the API's other fields of a schedule, such as `rrule`, `before` and `end_at`. With `timezone`, times can be local.
         With `unique`, here or in the definition, the key is free again once its job has finished. If `at` is in the past, the job is due
         at once, and goes before waiting jobs with its concurrency key that were due later.
         """
@@ -177,12 +179,12 @@ class Pawl:
 
     @overload
     def enqueue_many(
-        self, job: JobDefinition[P, R], payloads: Iterable[P], *, key: Key, then: JobDefinition[Q, S], then_payload: Q = ...,
+        self, job: JobDefinition[P, R], payloads: Iterable[P | JobItem[P]], *, key: Key, then: JobDefinition[Q, S], then_payload: Q = ...,
         then_labels: Mapping[str, str] | None = None, **options: Any,
     ) -> JobGroup[R, S]: ...
     @overload
     def enqueue_many(
-        self, job: JobDefinition[P, R], payloads: Iterable[P], *, key: Key = ..., then: None = None, **options: Any
+        self, job: JobDefinition[P, R], payloads: Iterable[P | JobItem[P]], *, key: Key = ..., then: None = None, **options: Any
     ) -> EnqueuedJobs[R]: ...
     def enqueue_many(
         self, job: AnyJob, payloads: Iterable[Any], *, key: Key = UNSET, then: Any = None, then_payload: Any = UNSET,
@@ -190,11 +192,11 @@ class Pawl:
     ) -> Any:
         """Adds one job for each payload. With a `key`, repeating the call adds only what is missing, and a different list is refused.
 
+        A `JobItem` in place of a payload has its own time and labels, and its own key if the list has none.
         With `then`, it is a group of up to 1,000: that job runs when all items have ended, and finds them in `attempt.upstream`.
         Its payload is `then_payload`, or else {"key": key}. `options` are those of a one-off job, and apply to the items.
         The summary gets their `labels` and `keep` too, and `then_labels` besides.
         """
-        fields = self._fields(job, options, ONE_OFF_OPTIONS)
         if isinstance(payloads, (str, bytes, Mapping)):
             raise invalid("payloads", "must be a list")
         if then is None and then_payload is not UNSET:
@@ -203,18 +205,17 @@ class Pawl:
             raise invalid("then_labels", "needs then")
         if then is not None and key is UNSET:
             raise invalid("key", "a group needs a key, so that repeating the call can complete it")
-        written = [job._write_payload(payload, f"payloads.{at}") for at, payload in enumerate(payloads)]
-        items = [{**fields, "payload": payload, **self._identity(job, key, at)} for at, payload in enumerate(written)]
+        items = self._items(job, payloads, key, options)
         then_options = {"traceparent": options.get("traceparent"), **({} if then_labels is None else {"labels": then_labels})}
         summary = None if then is None else self._summary(then, then_payload, key, job, items, then_options)
         if summary is not None:
             # It gets its items' results, so the call's labels and `keep` follow them. What it sets itself wins.
             given = setting_fields(options, ONE_OFF_OPTIONS)
             summary.update({name: {**given[name], **summary.get(name, {})} for name in ("labels", "keep") if name in given})
-        label = None if key is UNSET else group_label(then and then.type, written)
-        send = partial(self._send_list, items, summary, label, job._is_unique and key is not UNSET)
+        label = None if key is UNSET else group_label(then and then.type, [item["payload"] for item in items])
+        send = partial(self._send_list, items, summary, label, job._is_unique)
         replies = send() if key is UNSET else self._lanes.run(self.id_of(job, key), send)
-        handles = [self._handle(job, reply, key) for reply in replies[: len(items)]]
+        handles = [self._handle(job, reply, item["job_id"] if _has_key(item) else UNSET) for item, reply in zip(items, replies)]
         return EnqueuedJobs(handles) if then is None else JobGroup(handles, self._handle(then, replies[-1], key))
 
     @overload
@@ -410,8 +411,10 @@ class Pawl:
         if "retry" in settings:
             settings["retry"] = self._retry_policy(job, settings["retry"])
         when = time_fields(options, self._now())
-        if "schedule" not in when:
+        if not is_recurring(options):
             self._warnings.note_ordering_key(settings, self._known_namespace)
+            if options.get("before") is None and (traceparent := traceparent_of(options.get("traceparent"))):
+                when["traceparent"] = traceparent
         if "queue" in settings:
             self._warnings.note_queue(settings["queue"])
             settings["queue"] = queue_in(self._own_namespace, settings["queue"])
@@ -463,6 +466,25 @@ class Pawl:
         status: Any = "submitted" if key is UNSET else reply.get("status", "submitted")
         return JobHandle(job_id, status, receipt, lambda **options: self.result(job_id, of=job, receipt=receipt, **options))
 
+    def _items(self, job: AnyJob, payloads: Iterable[Any], key: Key, options: Mapping[str, Any]) -> list[dict[str, Any]]:
+        time = {name: options[name] for name in ("in_", "at", "timezone") if name in options}
+        fields, now = self._fields(job, {name: options[name] for name in options if name not in time}, ONE_OFF_OPTIONS), self._now()
+        items, common = [], None
+        for at, each in enumerate(payloads):
+            if not isinstance(each, JobItem):
+                common = time_fields(time, now) if common is None else common
+                items.append({**fields, **common, "payload": job._write_payload(each, f"payloads.{at}"), **self._identity(job, key, at)})
+                continue
+            if key is not UNSET and each.key is not UNSET:
+                raise invalid("key", "give either the list a key, or its items; a group's items can't have keys")
+            try:
+                own = each._fields(time, fields.get("labels", {}), now)
+            except Rejected as error:
+                raise Rejected(error.code, f"item {at}: {error.message}", None, error.field) from None
+            identity = self._identity(job, each.key) if key is UNSET else self._identity(job, key, at)
+            items.append({**fields, **own, "payload": job._write_payload(each.payload, f"payloads.{at}"), **identity})
+        return items
+
     def _summary(self, then: AnyJob, payload: object, key: Key, job: AnyJob, items: list[Any], options: dict[str, Any]) -> dict[str, Any]:
         if len(items) > GROUP_ITEMS_MAX:
             problem = f"a group can have up to {GROUP_ITEMS_MAX} items, not {len(items)}; split it, or give each item more work"
@@ -477,7 +499,9 @@ class Pawl:
     def _send_list(self, items: list[dict[str, Any]], summary: dict[str, Any] | None, label: str | None, is_unique: bool) -> list[Any]:
         """The first item goes alone, so that a different list or an invalid setting is refused before anything is queued."""
         ids = [job["job_id"] for job in (items if summary is None else [*items, summary])]
-        again = ids_to_run_again(self.client, ids) if is_unique else set()
+        again: Container[str] = ()
+        if is_unique:
+            again = {item["job_id"] for item in items if _has_key(item)} if label is None else ids_to_run_again(self.client, ids)
         if summary is not None and summary["job_id"] not in again:
             self._check_summary(summary["job_id"], label)
         replies = [self._keep_labelled(item, label, item["job_id"] in again) for item in items[:1]]
@@ -499,16 +523,16 @@ class Pawl:
         except PawlError as error:
             if not replies:
                 raise
-            repeat = "would queue them again, because it has no key" if label is None else "adds only what is missing"
+            repeat = "adds only what is missing" if all(map(_has_key, items)) else "would queue them again, because it has no key"
             message = f"{error.message}. At least {len(replies)} of {len(items)} items are queued; repeating the call {repeat}"
             raise OutcomeUnknown(error.code, message, error.status, error.field)._because(error.reason) from error
 
     def _keep_labelled(self, job: dict[str, Any], label: str | None, runs_again: bool = False) -> Any:
-        if label is None:
+        if not _has_key(job):
             return self._changes.keep(job, False)
-        labelled = merge(job, {"labels": {GROUP_LABEL: label}})
+        labelled = job if label is None else merge(job, {"labels": {GROUP_LABEL: label}})
         reply = self._changes.replace(json_body(labelled), None, mode="keep_unfinished") if runs_again else self._changes.keep(labelled)
-        if reply["status"] == "kept":
+        if reply["status"] == "kept" and label is not None:
             _check_same_list(self.client.jobs.get(job["job_id"]), label)
         return reply
 
@@ -522,6 +546,11 @@ class Pawl:
             raise
         if job["status"] != "cancelled":
             _check_same_list(job, label)
+
+
+def _has_key(job: Mapping[str, Any]) -> bool:
+    """A random id has no colon."""
+    return ":" in job["job_id"]
 
 
 def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None, large_values: bool = False) -> dict[str, Any]:
@@ -596,6 +625,7 @@ class JobOutbox:
         from .outbox import add
 
         receipt = instructions.get("idempotency_key") or self._stamp()
+        job = as_written_at(job, self._pawl._now())
         job_id = add(self._cursor, cast(NewJob, {**job, "pawl": _given(**instructions)} if instructions else job))
         if "if_exists" in instructions:
             self.receipt = receipt
@@ -614,7 +644,7 @@ def _is_unique(job: AnyJob, unique: object, key: object) -> bool:
 
 
 def _latest(job: dict[str, Any], at_latest: Duration | None) -> str | None:
-    if at_latest is not None and "schedule" in job:
+    if at_latest is not None and not job.get("schedule", {}).keys().isdisjoint(RECURRING):
         raise invalid("at_latest", "only applies to a one-off job")
     return iso_duration(at_latest, "at_latest")
 

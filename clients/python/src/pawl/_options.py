@@ -18,16 +18,21 @@ from ._job import Duration, delayed, duration, instant, to_timedelta
 
 SETTINGS = (
     "retry", "timeout", "heartbeat_timeout", "priority", "queue", "concurrency_key", "max_concurrent", "delivery", "overlap", "misfire",
-    "tags", "labels", "description", "owner", "rate", "burst", "keep", "large_values",
+    "tags", "labels", "description", "owner", "rate", "burst", "keep", "large_values", "expires",
 )
-ONE_OFF_OPTIONS = ("key", "in_", "at", "traceparent", *SETTINGS)
-ENQUEUE_OPTIONS = (*ONE_OFF_OPTIONS, "cron", "every", "timezone")
+RECURRING = ("cron", "every", "rrule", "when", "any_of")
+_TIMES = ("in_", "at", *RECURRING)
+_DETAILS = ("timezone", "anchor", "dst", "before", "after_end", "start_at", "end_at", "jitter", "max_executions", "calendar")
+# test/library/schedule-fields.test.ts holds these against the API's.
+SCHEDULE_OPTIONS = (*RECURRING, *_DETAILS)
+ONE_OFF_OPTIONS = ("key", "in_", "at", "timezone", "traceparent", *SETTINGS)
+ENQUEUE_OPTIONS = ("key", "in_", "at", *SCHEDULE_OPTIONS, "traceparent", *SETTINGS)
 _RETRY_OPTIONS = ("attempts", "delay", "max_delay", "backoff", "multiplier", "jitter", "invalid")
 _KEEP_OPTIONS = ("completed", "failed")
 _KEEP_MIN = timedelta(seconds=1)
 _DEFAULT_MAX_DELAY_SECONDS = 300
 _API_NAMES = {"attempts": "max_attempts", "delay": "initial_delay"}
-_DURATIONS = ("timeout", "heartbeat_timeout", "delay", "max_delay", "every")
+_DURATIONS = ("timeout", "heartbeat_timeout", "delay", "max_delay", "expires")
 # Our names for the options that people know from other libraries.
 _SYNONYMS = {"delay": "in_", "countdown": "in_", "eta": "at", "job_id": "key", "attempts": "retry", "max_retries": "retry"}
 _TRACEPARENT = re.compile("00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}")
@@ -114,26 +119,69 @@ def default_cap_seconds(retry: Mapping[str, Any]) -> float | None:
 
 def time_fields(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:
     """A job that is due now gets no time, so that the cluster's clock decides."""
-    given = [name for name in ("in_", "at", "cron", "every") if options.get(name) is not None]
+    given = [name for name in _TIMES if options.get(name) is not None]
     if len(given) > 1:
         raise invalid(given[1], f"can't be combined with {given[0]}")
-    if not given and (missing := [name for name in ("at", "cron", "every") if name in options]):
+    if not given and (missing := [name for name in _TIMES[1:] if name in options]):
         raise invalid(missing[0], "is None; to run the job now, leave the option out")
-    zone = options.get("timezone")
-    if zone is not None and given != ["cron"]:
-        raise invalid("timezone", "only applies to cron")
-    if given in (["cron"], ["every"]):
-        if "key" not in options:
-            raise invalid("key", "a recurring job needs a key, or every call would add another schedule")
-        return {"schedule": {**_pick(options, given), **({} if zone is None else {"timezone": str(zone)})}}
-    at = options.get("at")
-    if given == ["in_"] and (delay := to_timedelta(options["in_"], "in_")).total_seconds() > 0:
-        at = delayed(now, delay)
-    if isinstance(at, datetime) and at.utcoffset() is not None:
-        at = instant(at)
-    if at is not None and not isinstance(at, str):
-        raise invalid("at", f"must be a datetime with a time zone, or use in_ for a delay; got {at!r}")
-    return _pick({"schedule_time": at, "traceparent": traceparent_of(options.get("traceparent"))}, ("schedule_time", "traceparent"))
+    details = [name for name, value in options.items() if name in _DETAILS and value is not None]
+    if given in ([], ["in_"]):
+        if details:
+            raise invalid(details[0], "needs at or a schedule, such as cron")
+        delay = to_timedelta(options["in_"], "in_") if given else timedelta()
+        return {"schedule_time": delayed(now, delay)} if delay > timedelta() else {}
+    if given == ["at"] and not details:
+        return {"schedule_time": _time_text(options["at"], "at", options)}
+    if given != ["at"] and "key" not in options:
+        raise invalid("key", "a recurring job needs a key, or every call would add another schedule")
+    # The cluster refuses this too, but only once an outbox's transaction has committed.
+    if given == ["every"] and "timezone" in details and "anchor" not in details and "start_at" not in details:
+        raise invalid("anchor", 'every with a timezone needs the first day and the local time to run at, like "2027-01-04T09:00"')
+    return {"schedule": _schedule_fields(options, given + details)}
+
+
+def is_recurring(options: Mapping[str, Any]) -> bool:
+    return any(options.get(name) is not None for name in RECURRING)
+
+
+def _schedule_fields(options: Mapping[str, Any], names: Sequence[str]) -> dict[str, Any]:
+    return {name: _schedule_value(name, options[name], options) for name in names if options[name] is not None}
+
+
+def _schedule_value(name: str, value: Any, options: Mapping[str, Any]) -> Any:
+    if name in ("at", "anchor", "start_at", "end_at"):
+        return _time_text(value, name, options)
+    if name in ("every", "jitter"):
+        return iso_duration(value, name)
+    if name == "before":
+        # A text stays as it is, because "1d" is a calendar day and "24h" isn't.
+        span = to_timedelta(value, name)
+        is_days = isinstance(value, timedelta) and span.days > 0 and span == timedelta(span.days)
+        return value if isinstance(value, str) else f"P{span.days}D" if is_days else duration(span)
+    if name == "any_of":
+        if not isinstance(value, (list, tuple)) or not all(isinstance(rule, Mapping) for rule in value):
+            raise invalid(name, 'must be a list, like [{"cron": "0 9 * * *"}]')
+        return [_schedule_fields(rule, list(rule)) for rule in value]
+    return str(value) if name == "timezone" else value
+
+
+def _time_text(time: object, field: str, options: Mapping[str, Any]) -> str:
+    if isinstance(time, str):
+        return time
+    if isinstance(time, datetime) and time.utcoffset() is not None:
+        return instant(time)
+    if isinstance(time, datetime) and options.get("timezone") is not None:
+        return time.isoformat(timespec="seconds")
+    raise invalid(field, f"must be a datetime with a time zone, or a local one with timezone, or use in_ for a delay; got {time!r}")
+
+
+def as_written_at(job: dict[str, Any], now: datetime) -> dict[str, Any]:
+    """For an outbox row, which may be sent long after it was written. A signal's row has its job in `start`."""
+    if "start" in job:
+        return {**job, "start": as_written_at(job["start"], now)}
+    if (schedule := job.get("schedule")) is None:
+        return {"schedule_time": instant(now), **job} if "expires" in job else job
+    return {**job, "schedule": {**schedule, "as_of": instant(now)}} if "rrule" in schedule or "before" in schedule else job
 
 
 def traceparent_of(given: object) -> str | None:

@@ -1030,6 +1030,18 @@ class CountsRoutes:
                 "start_time": start_time}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
+    def statuses(self, *, status: Optional[str] = None, consistency: Optional[Literal["linearizable", "stale"]] = None,
+            cursor: Optional[str] = None, job_type: Optional[str] = None, queue: Optional[str] = None, namespace: Optional[str] = None,
+            labels: Optional[str] = None, error: Optional[str] = None, cache_control: Optional[str] = None) -> types.CountsStatusesResponse:
+        """GET /api/v1/counts/statuses
+
+        Counts jobs and their unfinished runs by status, as /job-types does, but also by label. `failed` counts dead letters
+        """
+        call = Call("GET", "/api/v1/counts/statuses", query={"status": status, "consistency": consistency, "cursor": cursor,
+                "job_type": job_type, "queue": queue, "namespace": namespace, "labels": labels, "error": error},
+                headers={"Cache-Control": cache_control})
+        return self._caller.json(call)
+
     def executions(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, cursor: Optional[str] = None,
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,

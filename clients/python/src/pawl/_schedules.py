@@ -13,7 +13,7 @@ from ._definition import JobDefinition, P
 from ._errors import invalid
 from ._ids import Key
 from ._job import Duration
-from ._options import SETTINGS, check_names
+from ._options import SCHEDULE_OPTIONS, SETTINGS, check_names, is_recurring
 from ._runner import log
 
 
@@ -24,12 +24,12 @@ class Schedule(Generic[P]):
         self, job: JobDefinition[P, Any], payload: P = UNSET, *, key: Key = UNSET, cron: str | None = None, every: Duration | None = None,
         timezone: str | tzinfo | None = None, **settings: Any,
     ) -> None:
-        check_names(settings, SETTINGS)
-        if cron is None and every is None:
-            raise invalid("cron", "a schedule needs cron or every")
+        check_names(settings, (*SCHEDULE_OPTIONS, *SETTINGS))
         self._job = job
         self._payload = payload
         self._options: dict[str, Any] = {"cron": cron, "every": every, "timezone": timezone, **settings}
+        if not is_recurring(self._options):
+            raise invalid("cron", "a schedule needs cron or every, or else rrule, when or any_of")
         if key is not UNSET:
             self._options["key"] = key
 

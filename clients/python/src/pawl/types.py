@@ -2745,6 +2745,27 @@ class CountsJobsResponse(_CountsJobsResponseRequired, _CountsJobsResponseOptiona
     pass
 
 
+class _CountsStatusesResponseRequired(TypedDict):
+    complete: bool
+
+
+class _CountsStatusesResponseOptional(TypedDict, total=False):
+    running: int
+    retrying: int
+    sleeping: int
+    waiting: int
+    scheduled: int
+    paused: int
+    failed: int
+    completed: int
+    cancelled: int
+    cursor: str
+
+
+class CountsStatusesResponse(_CountsStatusesResponseRequired, _CountsStatusesResponseOptional):
+    pass
+
+
 class _CountsExecutionsResponseRequired(TypedDict):
     total: int
     failed: int

@@ -1,13 +1,15 @@
 // Counts the jobs of a list: first those in the table, then those that had left it before, so that a job that moves counts once (H42e).
 
 import { hasExactCounts } from "../../../migrations/recount.ts";
+import { countOfJob, countOfRun, type CountOfJob, type CountOfRun } from "../../../jobs/counted.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isAt } from "../../../jobs/places.ts";
 import type { State } from "../../../jobs/state.ts";
+import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { Deletion } from "../../../jobs/tables/recent-deletions.ts";
 import type { JobFilter, Query } from "../../../jobs/views.ts";
-import type { SurveyAnswer } from "../../../jobs/views/surveys.ts";
+import type { StatusCounts, SurveyAnswer } from "../../../jobs/views/surveys.ts";
 import { limits } from "../../../limits.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
 import type { Owners } from "../owners.ts";
@@ -23,7 +25,12 @@ export type JobCountSources = {
   readonly owners: Owners;
 };
 type Counts = Record<"total" | "finished" | "paused" | "failed" | "unknown", number>;
-type Counting = JobCountSources & { readonly read: Read; readonly filter: JobFilter; readonly counts: Counts };
+type Counting = JobCountSources & {
+  readonly read: Read;
+  readonly filter: JobFilter;
+  readonly counts: Counts;
+  readonly byStatus: StatusCounts | undefined;
+};
 
 /** Bounds the work for a cursor that was left lying. */
 const RECORDS_MAX = 100_000;
@@ -38,8 +45,10 @@ export async function countJobs(
 ): Promise<SurveyAnswer> {
   const { kind, filter, cursor } = query;
   const counts = { total: 0, finished: 0, paused: 0, failed: 0, unknown: 0 };
-  const next = await count({ ...sources, read, filter, counts }, cursor);
-  return { kind, counts: { ...counts, total: counts.total + counts.finished }, cursor: next };
+  const byStatus = query.byStatus && {};
+  const counting = { ...sources, read, filter, counts, byStatus };
+  const next = await (query.byStatus === "unfinished" ? scanTable(counting, cursor ?? "n:0", new Uint8Array(0)) : count(counting, cursor));
+  return { kind, counts: { ...counts, total: counts.total + counts.finished }, byStatus, cursor: next };
 }
 
 async function count(counting: Counting, cursor: string | undefined): Promise<string | undefined> {
@@ -51,11 +60,12 @@ async function count(counting: Counting, cursor: string | undefined): Promise<st
   const given = Object.entries(filter).flatMap(([name, value]) => (value === undefined ? [] : [name]));
   // The namespaces of jobs from state version 1 may not have been read yet.
   const isKept = given.every((name) => KEPT_FILTERS.has(name)) && !(state.hasFirstJobs && filter.namespaces !== undefined);
-  if (!isKept || cursor !== undefined) return countByScan(counting, cursor, given.length > 0);
+  const isFiltered = given.length > 0 || counting.byStatus !== undefined;
+  if (!isKept || cursor !== undefined) return countByScan(counting, cursor, isFiltered);
   await tables.catchUp();
   addKept(counting);
-  if (given.length > 0 && hasKeptFinished(counting)) return void (await addKeptFinished(counting));
-  if (given.length > 0) return scanFinished(counting, jobs.finishedCursor(filter), state.clockMs);
+  if (isFiltered && hasKeptFinished(counting)) return void (await addKeptFinished(counting));
+  if (isFiltered) return scanFinished(counting, jobs.finishedCursor(filter), state.clockMs);
   counts.finished = state.endedJobs + state.jobs.pool.parkedCount;
   return undefined;
 }
@@ -89,30 +99,36 @@ function hasKeptFinished({ state, filter }: Counting): boolean {
 }
 
 /** Adds the jobs that are finished at the moment of the call (H54). */
-async function addKeptFinished({ state, jobs, read, filter, counts }: Counting): Promise<void> {
+async function addKeptFinished({ state, jobs, read, filter, counts, byStatus = {} }: Counting): Promise<void> {
   const archived = state.endedCounts.of(filter);
+  const completed = state.endedCounts.of({ ...filter, status: "completed" });
+  byStatus.cancelled = state.endedCounts.of({ ...filter, status: "cancelled" });
   const others = (filter.status ?? "completed") === "completed" ? await jobs.unarchived(read, filter) : [];
   counts.finished += archived + others.length;
+  byStatus.completed = completed + others.length;
 }
 
 /** Adds the jobs that were deleted before the scan came to their rows. */
-async function addDeleted({ jobs, read, filter, counts }: Counting, deletions: Deletion[]): Promise<void> {
+async function addDeleted(counting: Counting, deletions: Deletion[]): Promise<void> {
+  const { jobs, read, filter } = counting;
   if (deletions.length === 0) return;
   await read.runToEnd(() => {
-    if (jobs.endedWith((deletions.pop() as Deletion).jobId, undefined, filter)) counts.finished++;
+    const { jobId } = deletions.pop() as Deletion;
+    if (jobs.endedWith(jobId, undefined, filter)) addFinished(counting, findEnded(counting.state, jobId));
     return deletions.length === 0;
   });
 }
 
 /** Adds the other jobs that finished with one of these records, before the scan came to their rows. */
 async function addDeparted(counting: Counting, passed: Uint8Array, after: number, upTo: number, deleted: Set<string>): Promise<void> {
-  const { jobs, history, owners, read, filter, counts } = counting;
+  const { state, jobs, history, owners, read, filter } = counting;
   let ordinal = Math.max(after, upTo - RECORDS_MAX);
   if (ordinal === upTo) return;
   await read.runToEnd(() => {
     const record = history.record(++ordinal);
     const jobId = record !== undefined && passed[record.job] === 0 ? owners.known(record) : undefined;
-    if (jobId !== undefined && !deleted.has(jobId) && jobs.endedWith(jobId, ordinal, filter)) counts.finished++;
+    if (jobId !== undefined && !deleted.has(jobId) && jobs.endedWith(jobId, ordinal, filter))
+      addFinished(counting, findEnded(state, jobId));
     return ordinal >= upTo;
   });
 }
@@ -126,9 +142,29 @@ function addKept({ tables, filter, counts }: Counting): void {
   }
 }
 
-function scanTable({ state, jobs, read, filter, counts }: Counting, cursor: string, passed: Uint8Array): Promise<string | undefined> {
-  return jobs.scan(read, filter, cursor, {
+function addFinished({ counts, byStatus }: Counting, ended: { readonly status: string } | undefined): void {
+  counts.finished++;
+  const status = ended?.status;
+  if (byStatus !== undefined && (status === "completed" || status === "cancelled")) byStatus[status] = (byStatus[status] ?? 0) + 1;
+}
+
+/** As in the counts of job types, a job counts, and so does each of its unfinished runs. */
+function addUnfinished(state: State, byStatus: StatusCounts, job: number, nowMs: number): void {
+  const add = (name: CountOfJob | CountOfRun | undefined): void => {
+    const status = name === "due" || name === "queued" ? "waiting" : name;
+    if (status !== undefined) byStatus[status] = (byStatus[status] ?? 0) + 1;
+  };
+  add(countOfJob(state, job, nowMs));
+  for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) add(countOfRun(state, slot));
+}
+
+function scanTable(counting: Counting, cursor: string, passed: Uint8Array): Promise<string | undefined> {
+  const { state, jobs, tables, read, filter, counts, byStatus } = counting;
+  const nowMs = tables.nowMs();
+  return jobs.scan(read, byStatus === undefined ? filter : { ...filter, withDeleted: true }, cursor, {
     active: (job) => {
+      if (byStatus !== undefined) addUnfinished(state, byStatus, job, nowMs);
+      if (state.jobs.has(job, jobFlags.deleted)) return "quick";
       const last = state.jobs.lastEnding(job);
       const ending = last < 0 ? undefined : endings[last];
       passed[job] = 1;
@@ -141,12 +177,13 @@ function scanTable({ state, jobs, read, filter, counts }: Counting, cursor: stri
 }
 
 /** A cancellation may leave no record, so only its time tells that it came after `asOfMs`. */
-async function scanFinished({ state, jobs, read, filter, counts }: Counting, cursor: string, asOfMs: number): Promise<string | undefined> {
+async function scanFinished(counting: Counting, cursor: string, asOfMs: number): Promise<string | undefined> {
+  const { state, jobs, read, filter } = counting;
   const next = await jobs.scan(read, filter, cursor, {
     active: () => undefined,
     ended: ({ status, endedAtMs = 0 }) => {
       // A time ahead of the clock is from before the clock was set back.
-      if (status !== "cancelled" || endedAtMs <= asOfMs || endedAtMs > state.clockMs) counts.finished++;
+      if (status !== "cancelled" || endedAtMs <= asOfMs || endedAtMs > state.clockMs) addFinished(counting, { status });
     },
     skipsLater: true,
   });
