@@ -71,5 +71,5 @@ for entry in jobs.jobs(greet).list(status="failed"):
     text = entry.payload.name
     number = entry.payload  # type: ignore
 jobs.jobs().cancel(status="failed")  # type: ignore
-jobs.enqueue_many(greet, [ann, pawl.JobItem(ann, key=1)])
+jobs.enqueue_many(greet, (pawl.JobItem(each, key=1) for each in [ann]))
 jobs.enqueue_many(greet, [pawl.JobItem("ann", key=1)])  # type: ignore
