@@ -106,6 +106,7 @@ async function list(backend: Backend, { query, url, origin }: Call<unknown, Exec
       filter: executionFilterOf(query, jobId),
       limit: pageLimit(query.limit),
       cursor: query.cursor,
+      ...(query.sort && { sort: query.sort }),
     },
     query.consistency,
   );

@@ -12,7 +12,7 @@ import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
 import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
-import { jobSorts } from "../jobs/views/filters.ts";
+import { jobSorts, runSorts } from "../jobs/views/filters.ts";
 import { consistency } from "../protocol/schema-parts.ts";
 import { HOOK_ID_SUFFIX } from "../base/abilities.ts";
 import { waitKinds } from "../definition/actions.ts";
@@ -330,7 +330,8 @@ const byJob = {
   namespace: jobsQuery.properties.namespace, label: jobsQuery.properties.label, labels: jobsQuery.properties.labels, search, match,
 };
 const span = { from: optional(instant), to: optional(instant) };
-const ofExecutions = { ...page, status: optional(executionStatus), job_type: optional(jobType), ...span };
+const byDuration = optional(Type.Enum([...runSorts], { description: "Only finished executions, by their last attempt. A minus reverses" }));
+const ofExecutions = { ...page, status: optional(executionStatus), job_type: optional(jobType), ...span, sort: byDuration };
 export const jobExecutionsQuery = input(ofExecutions);
 /** `node_id`: what runs there now. `ran_on`: also what ended there. */
 export const executionsQuery = input({

@@ -28,7 +28,7 @@ export class Exposition {
   /** One sample for each value of a label. */
   labelled(name: string, type: "gauge" | "counter", help: string, label: string, samples: Labelled): this {
     this.head(name, type, help);
-    for (const [value, sample] of samples) this.out += `${name}{${label}="${value}"} ${sample}\n`;
+    for (const [value, sample] of samples) this.out += `${name}{${label}="${escaped(value)}"} ${sample}\n`;
     return this;
   }
 
@@ -55,6 +55,10 @@ export class Exposition {
   get text(): string {
     return this.out;
   }
+}
+
+function escaped(value: string): string {
+  return value.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
 }
 
 function written(value: number): string {

@@ -159,6 +159,8 @@ export const introducedIn = {
   correctedRequests: 8,
   /** A run that fails or waits for its target stores since when. */
   retryTimes: 8,
+  /** The counts of completed runs include how long they took. */
+  keptDurations: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

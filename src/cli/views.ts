@@ -57,10 +57,14 @@ export function executionTable(executions: readonly Execution[], { paint, time }
     plain(execution.execution_id ?? dueTimesText(execution.range_count)),
     plain(execution.job_id), time(execution.scheduled_at), wordOf(execution, paint),
     plain(execution.attempt || ""), plain(execution.fencing_token), plain(execution.node_id),
-    latenessText(mayBeLateOnPurpose(execution) ? null : execution.lateness_ms),
+    latenessText(mayBeLateOnPurpose(execution) ? null : execution.lateness_ms), tookText(execution),
     plain(execution.error ?? execution.warning ?? execution.reason),
   ]);
-  return { head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "ERROR"], rows };
+  return { head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "TOOK", "ERROR"], rows };
+}
+
+function tookText({ start_time: start, end_time: end }: Execution): string {
+  return start && end ? roughDuration(Date.parse(end) - Date.parse(start)) : "";
 }
 
 /** An attempt that is neither the first nor a retry may follow a sleep. */

@@ -364,7 +364,7 @@ export class Host {
       case "workers":
         return this.attached.receive(message.messages);
       case "metrics":
-        return this.sendMetrics(message.id);
+        return void this.sendMetrics(message.id);
       case "beat":
         return this.parts.post(passBeat(message, reaching(this.parts, this.assembled?.replica)));
       case "logs":
@@ -482,10 +482,12 @@ export class Host {
     await backups?.stop();
   }
 
-  private sendMetrics(id: number): void {
+  private async sendMetrics(id: number): Promise<void> {
     const { post, timings, threadMetrics } = this.parts;
+    // A node that refuses reads needs its other metrics all the more.
+    const slowest = await this.assembled?.queries.jobTypes.slowest(limits.timedTypesMax).catch(() => []);
     timed(timings.scrape, this.system, () => {
-      const own = this.assembled ? coreMetrics(this.assembled) : "";
+      const own = this.assembled ? coreMetrics(this.assembled, slowest) : "";
       post({ kind: "metrics", id, text: own + threadMetrics() });
     });
   }

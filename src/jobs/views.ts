@@ -11,7 +11,7 @@ import type { FailureSummary } from "./followups.ts";
 import type { EndedAnswer, EndedQuestion, PodView } from "./pods.ts";
 import type { AwaitedRunView, GraphView, UpstreamView } from "./views/chainviews.ts";
 import type { RunChange } from "./views/runchanges.ts";
-import type { ExecutionFilter, JobFilter, JobSort } from "./views/filters.ts";
+import type { ExecutionFilter, JobFilter, JobSort, RunSort } from "./views/filters.ts";
 import type { SurveyAnswer, SurveyQuestion } from "./views/surveys.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./views/statuses.ts";
 import type { origins } from "./history.ts";
@@ -181,7 +181,8 @@ type Question =
   | SurveyQuestion
   /** With `orRedrive`, it finds the unfinished redrive that continues the run, if there is one. */
   | ({ readonly kind: "execution"; readonly executionId: string } & Partial<Record<"withAttempts" | "withSteps" | "orRedrive", boolean>>)
-  | { readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number; readonly cursor?: string | undefined }
+  | ({ readonly kind: "executions"; readonly filter: ExecutionFilter; readonly limit: number } &
+      { readonly cursor?: string | undefined; readonly sort?: RunSort | undefined })
   | { readonly kind: "nodes" } | { readonly kind: "bodies" } | { readonly kind: "space"; readonly throughDay?: number }
   | { readonly kind: "erasures" } | { readonly kind: "erasure_plans"; readonly jobIds: readonly string[]; readonly scope?: ErasureScope }
   /** The job, and those before and after it, as far as there is room for them. */

@@ -43,6 +43,8 @@ export const answerLimits = {
   /** How many unfinished sorts a node saves, and how many requests one sorted page may take. */
   sortsKeptMax: 64,
   sortRoundsMax: 2_000,
+  /** How many job types have their durations in the metrics. */
+  timedTypesMax: 100,
   /** Each scan of a sorted list keeps this many times the positions of its last, up to a maximum. They serve pages only for so long. */
   readAheadGrowth: 16,
   readAheadMax: 16_000,

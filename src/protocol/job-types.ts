@@ -20,6 +20,8 @@ export const jobTypeList = Type.Array(
     waiting: Type.Integer({ minimum: 0, description: "The sum of due and queued" }),
     paused: Type.Integer({ minimum: 0, description: "Paused jobs" }),
     completed_last_hour: nullable(count, "Executions in this minute and the 59 before. null while a node counts them after an upgrade"),
+    median_duration_ms: nullable(count, "Of the last attempts of those executions, to two significant digits. null if there are none"),
+    p95_duration_ms: nullable(count, "Their 95th percentile"),
     oldest_waiting_at: nullable(instant, "Since when the oldest of the waiting ones has waited"),
     retrying_since: nullable(instant, "When the oldest retrying execution first failed, or finished its last step"),
     last_retry: nullable(

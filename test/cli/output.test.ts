@@ -52,9 +52,9 @@ test("executions as a table, as JSON, and painted on a terminal", async (t) => {
   const argv = ["execution", "ls", "--job", "report", "--status", "queued"];
   const table = await ranWith(argv, { env: server.env });
   assert.deepEqual(table.stdout.split("\n"), [
-    "RUN       JOB     SCHEDULED             STATUS    ATTEMPT  TOKEN  NODE    LATE  ERROR",
-    "c1-a      report  2026-11-21 09:30:00Z  retrying  2        128    node-a  4 ms  bad^[[31m thing",
-    "(7 runs)  report  2026-11-21 09:30:00Z  missed                                  misfire",
+    "RUN       JOB     SCHEDULED             STATUS    ATTEMPT  TOKEN  NODE    LATE  TOOK  ERROR",
+    "c1-a      report  2026-11-21 09:30:00Z  retrying  2        128    node-a  4 ms        bad^[[31m thing",
+    "(7 runs)  report  2026-11-21 09:30:00Z  missed                                        misfire",
     "",
   ]);
   assert.equal(server.asked[0]?.url, "/api/v1/executions?status=queued&job_id=report&limit=51");

@@ -80,7 +80,8 @@ async function listTypes(page: BrowserPage, client: Client, worker: StepWorker):
   await client.jobs.submit({ job_id: "held", job_type: "order" });
   await client.jobs.submit({ job_id: "later", job_type: "order", schedule: { cron: "0 0 1 1 *" } });
   await page.open("/types");
-  await page.sees(/3 job types\. 1 has no worker\..*noop 1 node-a order 1 1 .+ 1 1 1 1 (\d+ )?No worker resize 1 1 resize/);
+  await page.sees(/3 job types\. 1 has no worker\./);
+  await page.sees(/noop 1 node-a order 1 1 .+ 1 1 1 1 (\d+ ([\d.]+ m?s ){2})?No worker resize 1 1 ([\d.]+ m?s ){2}resize/);
   assert.deepEqual(await findingsOn(page), []);
   const counted = { scheduled: "later", waiting: "held", running: "chatty", retrying: "flaky", sleeping: "asleep", failed: "broken" };
   for (const [status, job] of Object.entries(counted)) {
@@ -95,6 +96,21 @@ async function listTypes(page: BrowserPage, client: Client, worker: StepWorker):
   await page.tab.locator('tr:has-text("resize") a.waiting').click();
   await page.tab.locator("tbody a.job", { hasText: "photo" }).waitFor();
   assert.equal(await page.count("tbody a.job"), 1);
+}
+
+async function findSlowest(page: BrowserPage, client: Client): Promise<void> {
+  const durations = { middling: 700, slow: 1_400, quick: 0 };
+  for (const [id, ms] of Object.entries(durations)) {
+    await client.jobs.submit({ job_id: id, job_type: "noop", payload: { duration_ms: ms } });
+    await until(`${id} has completed`, WITHIN_MS, async () => (await client.jobs.get(id)).status === "completed");
+  }
+  await page.open("/types");
+  await page.tab.locator('tr:has-text("noop")').getByTitle("List the slowest runs").last().click();
+  await page.sees(/slow .*middling .*quick /);
+  assert.equal(await page.tab.locator('th[aria-sort="descending"]').innerText(), "Took");
+  await page.press("Took");
+  await page.sees(/quick .*middling .*slow /);
+  assert.deepEqual(await findingsOn(page), []);
 }
 
 async function inBrowser(t: TestContext, chromium: string): Promise<void> {
@@ -112,6 +128,7 @@ async function inBrowser(t: TestContext, chromium: string): Promise<void> {
   await t.test("output has colors, search, follow, full screen and download", () => readLog(page, worker));
   await t.test("a run shows each fact once, and offers only a redrive that can work", () => followRun(page, client));
   await t.test("a job type's links list what they count", () => listTypes(page, client, worker));
+  await t.test("a type's durations lead to its slowest runs", () => findSlowest(page, client));
 }
 
 test("a developer's pages", withChromium(inBrowser));

@@ -125,7 +125,7 @@ test("the table of permissions lists every permission once", () => {
 
 test("every metric that the manual names is told by a node", async () => {
   const told = families(await toldMetrics());
-  const named = pages.flatMap(codePieces).flatMap((piece) => piece.match(/\bpawl_(?!outbox|client-)[a-z_]+(?![a-z_<])/g) ?? []);
+  const named = pages.flatMap(codePieces).flatMap((piece) => piece.match(/\bpawl_(?!outbox|client-)[a-z0-9_]+(?![a-z0-9_<])/g) ?? []);
   assert.ok(named.length > 50, `only ${named.length} were found`);
   for (const name of named) assert.ok(told.has(name) || told.has(name.replace(/_bucket$/, "")), `there is no metric ${name}`);
 });

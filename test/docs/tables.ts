@@ -53,7 +53,7 @@ function mistakes(rule: string): string {
 /** Beside each histogram is a gauge of its longest, which the page says once for all. */
 function metrics(): string {
   const rows = [...told].filter(([name]) => !name.startsWith("pawl_longest_")).map(([name, { type, help, samples }]) => {
-    const label = type === "histogram" ? undefined : /\{([a-z]+)=/.exec([...samples.keys()][0] ?? "")?.[1];
+    const label = type === "histogram" ? undefined : /\{([a-z_]+)=/.exec([...samples.keys()][0] ?? "")?.[1];
     return [code(label === undefined ? name : `${name}{${label}}`), type, help.replace(/\.$/, "")];
   });
   return table(["Metric", "Type", "Description"], rows);

@@ -37,6 +37,11 @@ export const keptCounts: readonly Mutant[] = [
     find: "this.take(decodeCounts(input.bytes()))",
     put: "input.bytes()",
   }),
+  mutant("H42d", "a restart forgets how long runs took", "test/cluster/durations.test.ts", {
+    file: "src/jobs/tables/completions.ts",
+    find: "{ count: count % TIMED, durations }",
+    put: "{ count: count % TIMED, durations: new Map() }",
+  }),
   mutant("H42e", "a job that finishes during a count is counted twice", "test/cluster/surveys.test.ts", {
     file: "src/cluster/answers/search/job-counts.ts",
     find: "    skipsLater: true,\n",

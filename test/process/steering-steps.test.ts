@@ -41,7 +41,10 @@ async function sleeping({ client, worker, pawl, api }: Stage): Promise<void> {
     );
   }
   assert.match(await pawl("job why order"), /^sleeping: It is sleeping in cooling-off until /);
-  assert.match(await pawl("job types"), /^TYPE +WAITING +RUNNING +RETRYING +SLEEPING +FAILED +WORKERS\n\S+ +0 +0 +0 +1 +0 +1\n/);
+  assert.match(
+    await pawl("job types"),
+    /^TYPE +WAITING +RUNNING +RETRYING +SLEEPING +FAILED +WORKERS +MEDIAN 1H +P95 1H\n\S+ +0 +0 +0 +1 +0 +1 +- +-\n/,
+  );
   assert.match(
     await pawl(`execution get ${id}`),
     /status +sleeping.*\ncharge +completed [^\n]*"pay_1"\ncooling-off +sleeping [^\n]* until /s,

@@ -2,11 +2,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { MINUTE_MS } from "../../src/base/duration.ts";
+import { supports } from "../../src/base/state-versions.ts";
 import { findSpec } from "../../src/cluster/answers/namespaces/visibility.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
 import { DeadLetterCounts } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
 import { errorPattern } from "../../src/cluster/answers/stats/error-patterns.ts";
 import { standsAlone, TableCounts, troubleOf, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
+import { bucketOf } from "../../src/jobs/durations.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
 import { placeKey, placeOfKey } from "../../src/jobs/places.ts";
 import type { State } from "../../src/jobs/state.ts";
@@ -106,7 +108,7 @@ export class Counts {
   private readonly state: State;
   private readonly rows: MemoryRows;
   private readonly letters: DeadLetterCounts;
-  private completed: { readonly minute: number; readonly jobType: string }[] = [];
+  private completed: { readonly minute: number; readonly jobType: string; readonly bucket: number | undefined }[] = [];
 
   constructor(state: State, rows: MemoryRows) {
     this.state = state;
@@ -121,9 +123,10 @@ export class Counts {
     if (this.completed.some((each) => each.minute > minute || each.minute <= minute - COUNTED_MINUTES)) {
       this.completed = this.completed.filter((each) => each.minute <= minute && each.minute > minute - COUNTED_MINUTES);
     }
-    for (const { ending, ordinal, jobType } of records) {
+    for (const { ending, ordinal, jobType, startAtMs, endAtMs } of records) {
+      const bucket = supports(state, "keptDurations") ? bucketOf(endAtMs - startAtMs) : undefined;
       if (endings[ending] === "completed" && ordinal > uncountedOrdinal)
-        this.completed.push({ minute: Math.floor(state.clockMs / MINUTE_MS), jobType });
+        this.completed.push({ minute: Math.floor(state.clockMs / MINUTE_MS), jobType, bucket });
     }
     if (state.appliedIndex % (4 * EVERY_ENTRIES) !== 0) return;
     this.compareCompleted();
@@ -135,9 +138,16 @@ export class Counts {
     const { completions } = this.state;
     const [kept, scanned] = [new Figures(), new Figures()];
     for (const minute of [...completions.stored, completions.minute]) {
-      for (const [key, count] of completions.countsIn(minute)) kept.add(`${placeOfKey(key).jobType} completed in ${minute}`, count);
+      for (const [key, { count, durations }] of completions.countsIn(minute)) {
+        const name = `${placeOfKey(key).jobType} completed in ${minute}`;
+        kept.add(name, count);
+        for (const [bucket, runs] of durations) kept.add(`${name}, bucket ${bucket}`, runs);
+      }
     }
-    for (const { minute, jobType } of this.completed) scanned.add(`${jobType} completed in ${minute}`);
+    for (const { minute, jobType, bucket } of this.completed) {
+      scanned.add(`${jobType} completed in ${minute}`);
+      if (bucket !== undefined) scanned.add(`${jobType} completed in ${minute}, bucket ${bucket}`);
+    }
     agree(kept, scanned, "the reference");
   }
 

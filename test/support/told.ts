@@ -27,7 +27,8 @@ export async function toldMetrics(): Promise<string> {
     const refusals = new Refusals(realSystem, () => undefined);
     const access = refusals.text() + companyMetrics({ ok: 0 });
     const api = new LibraryStreams({ routes: [] } as never).metrics() + connectionMetrics({ open: 0, busy: 0, max: 1, evicted: 0 });
-    return coreMetrics(core) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access + api;
+    const slowest = [{ jobType: "noop", medianMs: 1, p95Ms: 1 }];
+    return coreMetrics(core, slowest) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access + api;
   } finally {
     rmSync(dataDir, { recursive: true });
   }

@@ -16,7 +16,7 @@ const {
   details: _details,
   ...ofJobs
 } = jobsQuery.properties;
-const { limit: _limit, ...ofExecutions } = executionsQuery.properties;
+const { limit: _limit, sort: _order, ...ofExecutions } = executionsQuery.properties;
 const { consistency, cursor, namespace, search } = ofJobs;
 const { action, select, steps, force, large_values: largeValues, dependants, final } = newOperation.properties;
 

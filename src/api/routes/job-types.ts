@@ -29,12 +29,14 @@ export function jobTypeRoutes(backend: Backend): readonly Route[] {
 }
 
 function presentType(view: JobTypeView): Json {
-  const { jobType, workerIds, completed, waitingSinceMs, retryingSinceMs, lastRetry: retry, ...counts } = view;
+  const { jobType, workerIds, completed, took, waitingSinceMs, retryingSinceMs, lastRetry: retry, ...counts } = view;
   return {
     job_type: jobType,
     ...counts,
     waiting: counts.due + counts.queued,
     completed_last_hour: completed ?? null,
+    median_duration_ms: took?.medianMs ?? null,
+    p95_duration_ms: took?.p95Ms ?? null,
     oldest_waiting_at: waitingSinceMs === undefined ? null : formatInstant(waitingSinceMs),
     retrying_since: retryingSinceMs === undefined ? null : formatInstant(retryingSinceMs),
     last_retry: retry === undefined ? null : { job_id: retry.jobId, execution_id: retry.executionId, error: retry.error ?? null },

@@ -1,6 +1,7 @@
 // Owns: `pawl execution`.
 
 import type { Command } from "commander";
+import type { ExecutionFilter } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { executionTable } from "../views.ts";
 import { addExecutionFilter, executionFilterOf } from "./executionfilter.ts";
@@ -22,6 +23,7 @@ type ListOptions = GlobalOptions & LimitOptions & ExecutionOptions & SelectionFl
   readonly node?: string;
   readonly ranOn?: string;
   readonly count?: boolean;
+  readonly sort?: ExecutionFilter["sort"];
 };
 
 export function addExecution(program: Command, context: Context): void {
@@ -31,17 +33,18 @@ export function addExecution(program: Command, context: Context): void {
     .option("--job <job>", "only runs of this job")
     .option("--node <node>", "only runs in progress on this node")
     .option("--ran-on <node>", "only runs that are in progress or ended on this node")
+    .option("--sort <order>", "duration, or -duration for the slowest first; lists only finished runs")
     .option("--count", "print only how many runs match")
     .action(async (_: unknown, command: Command) => {
       const options = command.optsWithGlobals<ListOptions>();
       const limit = limitOf(options);
-      const { job, node, ranOn } = options;
+      const { job, node, ranOn, sort } = options;
       const named = { ...(job ? { job_id: job } : {}), ...(node ? { node_id: node } : {}), ...(ranOn !== undefined && { ran_on: ranOn }) };
       const ofJobs = listFilterOf(options, filtersFor.runs);
       const filter = { ...executionFilterOf(options, await nowFor(options, context)), ...named, ...ofJobs };
       if (options.count) return showCount(await context.connect(options).counts.executions(filter), options, context);
       const client = context.connect(options);
-      const executions = client.executions.list({ ...filter, limit: pageSize(limit) });
+      const executions = client.executions.list({ ...filter, ...(sort !== undefined && { sort }), limit: pageSize(limit) });
       const { out } = context;
       await showFirst(executions, limit, options, context, (items) => withNames(executionTable(items, out), items, client, out));
     });

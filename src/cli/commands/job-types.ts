@@ -1,6 +1,7 @@
 // `pawl job types`: lists job types with their counts and workers.
 
 import type { Command } from "commander";
+import { roughDuration } from "../../base/duration.ts";
 import type { JobTypeSummary } from "../../client/types.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
@@ -9,12 +10,12 @@ import { addFilters, filtersFor } from "../flags/job-filter.ts";
 
 type TypeOptions = GlobalOptions & { readonly namespace?: string; readonly queue?: string; readonly wide?: boolean };
 
-const HEAD = ["TYPE", "WAITING", "RUNNING", "RETRYING", "SLEEPING", "FAILED", "WORKERS"];
+const HEAD = ["TYPE", "WAITING", "RUNNING", "RETRYING", "SLEEPING", "FAILED", "WORKERS", "MEDIAN 1H", "P95 1H"];
 const WIDE_HEAD = [...HEAD, "SCHEDULED", "PAUSED", "COMPLETED 1H", "OLDEST WAITING"];
 
 export function addJobTypes(job: Command, context: Context): void {
   addFilters(job.command("types"), filtersFor.types)
-    .description("count the jobs and runs of each type, and list its workers")
+    .description("show each type's counts, its workers, and how long its runs took in the last hour")
     .option("--wide", "add scheduled, paused and completed jobs, and the oldest waiting run")
     .action(async (options: TypeOptions) => {
       const { out } = context;
@@ -42,6 +43,7 @@ function shownTypes(types: readonly JobTypeSummary[], isWide: boolean): JobTypeS
 
 function cellsOf(type: JobTypeSummary, time: Context["out"]["time"]): string[] {
   const { due, queued, running, retrying, sleeping, failed, workers, scheduled, paused, oldest_waiting_at: oldest } = type;
-  const counts = [due + queued, running, retrying, sleeping, failed, workers, scheduled, paused, type.completed_last_hour];
+  const took = [type.median_duration_ms, type.p95_duration_ms].map((ms) => (typeof ms === "number" ? roughDuration(ms) : null));
+  const counts = [due + queued, running, retrying, sleeping, failed, workers, ...took, scheduled, paused, type.completed_last_hour];
   return [plain(type.job_type), ...counts.map((count) => String(count ?? "-")), oldest ? time(oldest) : "-"];
 }

@@ -16,11 +16,11 @@ type Column = { readonly head: string; readonly cells: readonly string[]; readon
 /** By a table's first column. The least useful come first. */
 const SPARE_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   JOB: ["FAILURES", "STEPS", "RUNNING", "OWNER", "ATTEMPTS", "TYPE", "LAST RUN"],
-  RUN: ["TOKEN", "LATE", "NODE", "ATTEMPT"],
+  RUN: ["TOKEN", "LATE", "NODE", "ATTEMPT", "TOOK"],
   MEMBER: ["PEER", "APPLIED", "VERSION", "CLOCK"],
   NODE: ["VERSION", "KIND"],
   OPERATION: ["BY", "LEFT"],
-  TYPE: ["PAUSED", "WORKERS", "SLEEPING"],
+  TYPE: ["PAUSED", "WORKERS", "SLEEPING", "MEDIAN 1H"],
   ALERT: ["TYPE"],
 };
 /** A time in these is a user's text, and stays as it is. */

@@ -158,7 +158,7 @@ export class ExecutionList {
       } else if (next !== undefined) {
         const question = { endingMask, jobType, fromMs, toMs, beforeOrdinal: next };
         const left = limit - items.length - found.length;
-        const most = (seen ?? ranOn) === undefined ? left : Math.max(RECORDS, left);
+        const most = (seen ?? ranOn ?? filter.admits) === undefined ? left : Math.max(RECORDS, left);
         const chained = chains?.next(next, (each) => recordFits(each, filter, endingMask));
         ({ rows, next } = chained ?? this.history.scan({ ...question, limit: most }));
         taken = 0;
@@ -183,8 +183,8 @@ export class ExecutionList {
   }
 
   /** Checks the filters that the history's index doesn't have. */
-  private passes(row: HistoryRow, { ranOn, countUpTo = row.ordinal }: ExecutionFilter): boolean {
-    return row.ordinal <= countUpTo && (ranOn === undefined || nodeOfRecord(this.state, row) === ranOn);
+  private passes(row: HistoryRow, { ranOn, countUpTo = row.ordinal, admits }: ExecutionFilter): boolean {
+    return row.ordinal <= countUpTo && (ranOn === undefined || nodeOfRecord(this.state, row) === ranOn) && admits?.(row) !== false;
   }
 
   /** Executions of the job that has this number now, or of one that ended, whose newest record this is. */
@@ -336,7 +336,7 @@ function agedOut(id: string): PawlError {
 }
 
 function mayBeLive(filter: ExecutionFilter): boolean {
-  return liveMask(filter) !== 0;
+  return liveMask(filter) !== 0 && filter.admits === undefined;
 }
 
 /** Live states that fit, as bits; without a status all but "none". */

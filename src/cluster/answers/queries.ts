@@ -44,6 +44,7 @@ import { Forecasts } from "./forecast/forecastcache.ts";
 import { JobList } from "./joblist.ts";
 import { RunIndex } from "./search/run-index.ts";
 import { SortedJobs } from "./search/sortedjobs.ts";
+import { SortedRuns } from "./search/sorted-runs.ts";
 import { survey, type Lists } from "./search/surveys.ts";
 import { managedAnswer } from "./managedanswers.ts";
 import { PastActivity } from "./stats/pastactivity.ts";
@@ -98,12 +99,13 @@ export class Queries {
   readonly heldBack: HeldBack;
   private readonly jobs: JobList;
   private readonly sorted: SortedJobs;
+  private readonly sortedRuns: SortedRuns;
   private readonly executions: ExecutionList;
   private readonly recent: RecentRuns;
   readonly followUps: FollowUps;
   readonly spaceCounts: SpaceCounts;
   private readonly tables: TableCounts;
-  private readonly jobTypes: JobTypeCounts;
+  readonly jobTypes: JobTypeCounts;
   readonly progress: ProgressBoard;
   readonly results: ResultWaits;
 
@@ -130,6 +132,7 @@ export class Queries {
     this.spaceCounts = new SpaceCounts(tables);
     this.jobs = new JobList(state, history, cold);
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
+    this.sortedRuns = new SortedRuns(system);
     this.executions = new ExecutionList(state, history, this.owners, new RunIndex({ state, history, cold, jobs: this.jobs }));
     this.followUps = new FollowUps({ state, cold, slices: this.slices, kept, ahead: new ReadAhead(system), retentionDays });
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
@@ -181,7 +184,7 @@ export class Queries {
       case "execution":
         return { kind: "execution", execution: await this.execution(read, query) };
       case "executions":
-        return { kind: "executions", page: this.inSteps(await this.executionsBy(read, query.filter, query.limit, query.cursor)) };
+        return { kind: "executions", page: await this.runsBy(read, query) };
       case "results":
         return { kind: "results", outcomes: await this.results.wait(query, query.reader) };
       case "stop_waiting":
@@ -342,7 +345,9 @@ export class Queries {
     return query.recent === undefined ? page : { ...page, items: await this.recent.add(read, page.items, query.recent) };
   }
 
-  private inSteps(page: Page<ExecutionView>): Page<ExecutionView> {
+  private async runsBy(read: Read, query: Extract<Query, { kind: "executions" }>): Promise<Page<ExecutionView>> {
+    if (query.sort !== undefined) return this.sortedRuns.page(this.lists(), this.slices.begin(limits.surveySpendMs, read.caller), query);
+    const page = await this.executionsBy(read, query.filter, query.limit, query.cursor);
     return { ...page, items: page.items.map((run) => this.progress.withStep(run)) };
   }
 

@@ -14,6 +14,7 @@ import { orphansOf } from "../../jobs/views/pods.ts";
 import { unfitReasons } from "../../jobs/views/unfit-nodes.ts";
 import { limits } from "../../limits.ts";
 import type { PeerStatus } from "../../raft/types.ts";
+import type { TypeDurations } from "../../jobs/views/job-types.ts";
 import type { Assembled } from "../assemble.ts";
 import { dueWaiting } from "./livestats.ts";
 import type { Timings } from "./timings.ts";
@@ -27,11 +28,12 @@ import { roomIn } from "../../jobs/capacity.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { sizeOf } from "../../base/ranges.ts";
 
-export function coreMetrics(core: Assembled): string {
+export function coreMetrics(core: Assembled, slowest: readonly TypeDurations[] = []): string {
   const out = new Exposition();
   consensus(out, core);
   health(out, core);
   executions(out, core);
+  if (slowest.length > 0) typeDurations(out, slowest);
   workers(out, core.replica, core.replica.clock.read().nowMs);
   out.gauge("pawl_results_awaited", "Job results that callers are waiting for on this node.", core.queries.results.jobCount);
   resources(out, core);
@@ -109,6 +111,15 @@ function executions(out: Exposition, core: Assembled): void {
   operations(out, replica);
   refreshes(out, replica.state);
   out.gauge("pawl_due_waiting", "Due jobs and ready runs that no applied entry has started yet.", dueWaiting(wheel));
+}
+
+function typeDurations(out: Exposition, slowest: readonly TypeDurations[]): void {
+  const of = `duration of the runs that completed in the last hour, for the ${limits.timedTypesMax} slowest job types.`;
+  const medians = slowest.map(({ jobType, medianMs }) => [jobType, medianMs / 1000] as const);
+  const p95s = slowest.map(({ jobType, p95Ms }) => [jobType, p95Ms / 1000] as const);
+  out
+    .labelled("pawl_run_duration_median_seconds", "gauge", `Median ${of}`, "job_type", medians)
+    .labelled("pawl_run_duration_p95_seconds", "gauge", `95th percentile of the ${of}`, "job_type", p95s);
 }
 
 function steps(out: Exposition, { state }: Assembled["replica"]): void {

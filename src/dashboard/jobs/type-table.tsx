@@ -18,6 +18,7 @@ type Types = readonly JobTypeSummary[];
 const POLL_MS = 2_000;
 const RETRYING_MAX = 4;
 const NUMBERS = ["Scheduled", "Waiting", "Longest wait", "Running", "Retrying", "Sleeping", "Failed", "Completed in 1 h"];
+const DURATIONS = ["Median in 1 h", "p95 in 1 h"];
 
 export function useJobTypes(filter: Query = {}, pollMs = POLL_MS): QueryResult<Types> {
   const result = useQuery<Types>(areStatsForbidden.value ? undefined : to(["job-types"], filter), pollMs);
@@ -26,7 +27,7 @@ export function useJobTypes(filter: Query = {}, pollMs = POLL_MS): QueryResult<T
 
 export function TypeTable({ types }: { readonly types: Types }) {
   const hasPaused = types.some(({ paused }) => paused);
-  const numbers = hasPaused ? ["Paused", ...NUMBERS] : NUMBERS;
+  const numbers = [...(hasPaused ? ["Paused"] : []), ...NUMBERS, ...DURATIONS];
   return (
     <DataTable class="stack types" ascending="Type" names={["Type", ...numbers, "Workers"]} numbers={numbers}>
       {types.map((each) => (
@@ -49,6 +50,16 @@ function TypeRow({ summary, hasPaused }: { readonly summary: JobTypeSummary; rea
       ) : null}
     </td>
   );
+  const took = (word: string, ms: number | null) => (
+    <td class="num age">
+      {typeof ms === "number" ? (
+        <a href={to(["executions"], { type, status: "completed", due: "day", by: "took" })} title="List the slowest runs">
+          <span class="narrow">{word} </span>
+          {duration(ms)}
+        </a>
+      ) : null}
+    </td>
+  );
   return (
     <tr>
       <td class="name">
@@ -67,6 +78,8 @@ function TypeRow({ summary, hasPaused }: { readonly summary: JobTypeSummary; rea
       {cell("sleeping", summary.sleeping, runs("sleeping"))}
       {cell("failed", summary.failed, to(["failures"], { type, children: "included" }))}
       {completed === null ? <td class="num soft">counting…</td> : cell("completed", completed, runs("completed"), " in 1 h")}
+      {took("median", summary.median_duration_ms)}
+      {took("p95", summary.p95_duration_ms)}
       <td class="cut">
         {workers === 0 ? <State state="down" word="No worker" /> : null}
         {ids.map((id) => (

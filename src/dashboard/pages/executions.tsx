@@ -45,16 +45,18 @@ function apiQuery(query: URLSearchParams): Query {
 export function Executions() {
   const { query } = currentRoute.value;
   const { cursor, ...filters } = Object.fromEntries(query);
-  const list = useList(query.toString(), (paging) => to(["executions"], { ...apiQuery(query), ...paging }), runId, {
+  const isOfOpen = ["queued", "running", "retrying", "sleeping"].includes(filters["status"] ?? "");
+  const by = isOfOpen ? "Due" : query.get("by") === "took" ? "Took" : "Ended";
+  const sort = by === "Took" ? (query.has("reverse") ? "duration" : "-duration") : undefined;
+  const list = useList(query.toString(), (paging) => to(["executions"], { ...apiQuery(query), sort, ...paging }), runId, {
     firstCursor: cursor,
-    order: latestFirst,
+    ...(sort === undefined && { order: latestFirst }),
   });
   const load = partsAt<ExecutionCounts>((paging) => to(["counts", "executions"], { ...apiQuery(query), ...paging }));
   const counts = useParts(to(["counts"], filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS);
   const totals = counts.error ? undefined : counts.body?.at(-1);
   const long = list.rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
   const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
-  const by = ["queued", "running", "retrying", "sleeping"].includes(filters["status"] ?? "") ? "Due" : "Ended";
   const none = query.size === 0 ? <Empty>Nothing has run yet. Runs of all your jobs will appear here.</Empty> : <NoMatch what="runs" />;
   return (
     <div class="list" aria-busy={list.isStale && list.isLoading}>
@@ -65,7 +67,7 @@ export function Executions() {
       {list.rows?.length ? <RunTable held={cursor ? { ...list, fresh: 0 } : list} by={by} timesOf={(id) => jobs.get(id)?.recent} /> : null}
       {list.next === undefined ? null : (
         <p class="more">
-          <a href={to(["executions"], { ...filters, cursor: list.next })}>Older runs</a>
+          <a href={to(["executions"], { ...filters, cursor: list.next })}>{sort ? "More runs" : "Older runs"}</a>
         </p>
       )}
     </div>

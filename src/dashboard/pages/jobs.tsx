@@ -19,11 +19,11 @@ import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { currentRoute, updateQuery, to } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import type { ListedJob } from "../app/types.ts";
 import { awaitedText, waitText } from "../format/wait-reason.ts";
 import { scheduleSummary } from "../../descriptions/humanize.ts";
-import { SelectAllHeader } from "../ui/data-table.tsx";
+import { SelectAllHeader, SortHeader } from "../ui/data-table.tsx";
 import { nameOf, withNames } from "../app/job-names.ts";
 import { nextStartOf } from "../../protocol/next-start.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
@@ -152,20 +152,6 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
 }
 
 type TableProps = SelectionState & { readonly jobs: readonly ListedJob[]; readonly gone: ReadonlySet<string> };
-
-/** A sortable column header. Clicking cycles through sorted, reversed and unsorted. */
-function SortHeader({ column, children, look }: Readonly<{ column: string; children: string; look?: string }>) {
-  const { query } = currentRoute.value;
-  const [isBy, isReversed] = [query.get("by") === column, query.has("reverse")];
-  const next = { by: isBy && isReversed ? undefined : column, reverse: isBy && !isReversed ? 1 : undefined };
-  return (
-    <th class={look} aria-sort={isBy ? (isReversed ? "descending" : "ascending") : undefined}>
-      <button type="button" class="link order" onClick={() => updateQuery(next)}>
-        {children}
-      </button>
-    </th>
-  );
-}
 
 function Table({ jobs, gone, picked, pick }: TableProps) {
   const hasSpaces = jobs.some(({ namespace }) => namespace !== "default");

@@ -10,6 +10,7 @@ import { awaitedEvent, sleepText, waitText } from "../format/wait-reason.ts";
 import { duration, outcomeText } from "../../descriptions/humanize.ts";
 import { LastLine } from "./last-line.tsx";
 import { SlowBadge } from "./slow-badge.tsx";
+import { SortHeader } from "../ui/data-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { to } from "../app/router.ts";
@@ -34,14 +35,14 @@ export function UpdatesButton({ fresh, gone = 0, show }: { readonly fresh: numbe
 type RunTableProps = {
   readonly held: StableList<Execution>;
   /** The column that the rows are already sorted by. */
-  readonly by: "Ended" | "Due" | "State";
+  readonly by: "Ended" | "Took" | "Due" | "State";
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
 export function RunTable({ held: { rows = [], fresh, gone, show }, by, timesOf }: RunTableProps) {
   // Finished runs routinely drop off the end of the list. So a row that is missing from the new data is stale only if it was unfinished.
   const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
-  const shared = { rows, hasEnd: by === "Ended" };
+  const shared = { rows, hasEnd: by === "Ended" || by === "Took" };
   return (
     <>
       <UpdatesButton fresh={fresh} gone={stale.length} show={show} />
@@ -51,8 +52,14 @@ export function RunTable({ held: { rows = [], fresh, gone, show }, by, timesOf }
             <th>Job</th>
             <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
             <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
-            {shared.hasEnd ? <th aria-sort="descending">Ended</th> : null}
-            <th class="num">Took</th>
+            {shared.hasEnd ? <th aria-sort={by === "Ended" ? "descending" : undefined}>Ended</th> : null}
+            {shared.hasEnd ? (
+              <SortHeader column="took" look="num" isLargestFirst>
+                Took
+              </SortHeader>
+            ) : (
+              <th class="num">Took</th>
+            )}
             <th class="minor">Node</th>
             <th>Details</th>
           </tr>

@@ -1,6 +1,7 @@
 // A table with a header row.
 
 import type { ComponentChildren } from "preact";
+import { currentRoute, updateQuery } from "../app/router.ts";
 
 type DataTableProps = {
   readonly class?: string;
@@ -42,6 +43,22 @@ export function SelectAllHeader({ isAll, toggle }: { readonly isAll: boolean; re
   return (
     <th class="pick">
       <input type="checkbox" aria-label="Select all shown" checked={isAll} onChange={toggle} />
+    </th>
+  );
+}
+
+type SortHeaderProps = Readonly<{ column: string; children: string; look?: string; isLargestFirst?: boolean }>;
+
+/** A sortable column header. Clicking cycles through sorted, reversed and unsorted. */
+export function SortHeader({ column, children, look, isLargestFirst = false }: SortHeaderProps) {
+  const { query } = currentRoute.value;
+  const [isBy, isReversed] = [query.get("by") === column, query.has("reverse")];
+  const next = { by: isBy && isReversed ? undefined : column, reverse: isBy && !isReversed ? 1 : undefined, cursor: undefined };
+  return (
+    <th class={look} aria-sort={isBy ? (isReversed === isLargestFirst ? "ascending" : "descending") : undefined}>
+      <button type="button" class="link order" onClick={() => updateQuery(next)}>
+        {children}
+      </button>
     </th>
   );
 }

@@ -1,17 +1,22 @@
-// How many runs completed in each minute of the last hour, by namespace, type and queue. The current minute is part of the scalars, and
-// each earlier one is a cold row. They are stored because the history has no namespaces or queues, and an hour of it is too long to read.
+// How many runs completed in each minute of the last hour, and how long they took, by namespace, type and queue. The current minute is part
+// of the scalars, and each earlier one is a cold row. They are stored because the history has no namespaces or queues, and an hour of it is
+// too long to read.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
 import type { ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
+import { addTo, bucketOf, type Durations } from "../durations.ts";
+import type { HistoryRow } from "../history.ts";
 import { placeKey } from "../places.ts";
 
 export const COUNTED_MINUTES = 60;
+/** Added to a stored count that is followed by durations. */
+const TIMED = 2 ** 31;
 
 type Clock = { readonly version: number; readonly clockMs: number; readonly lastOrdinal: number };
-type Counter = { count: number };
+export type Counter = { count: number; readonly durations: Durations };
 
 export class CompletedRuns {
   /** The history up to this ordinal is from before the upgrade that began the counting. Undefined until then. */
@@ -38,41 +43,47 @@ export class CompletedRuns {
     const isKept = (each: number): boolean => each <= minute && each > minute - COUNTED_MINUTES;
     const ended = this.counters.size > 0 && isKept(this.minute) ? [this.minute] : [];
     if (ended.length > 0) this.cold.put(coldKeys.completions(this.minute), this.encodeCounters());
-    this.take(this.stored.includes(minute) ? this.countsIn(minute) : []);
+    this.take(this.stored.includes(minute) ? this.countsIn(minute) : new Map());
     for (const each of this.stored) if (!isKept(each) || each === minute) this.cold.del(coldKeys.completions(each));
     this.stored = [...this.stored.filter((each) => isKept(each) && each !== minute), ...ended];
     this.minute = minute;
   }
 
-  /** Counts a run in its class's queue. Its type and namespace can differ from those of the class. */
-  add(state: Clock, shared: ShardClass, jobType: string, namespace: string): void {
+  /** Counts the run in `state.record` in its class's queue. Its type and namespace can differ from those of the class. */
+  add(state: Clock & { readonly record: HistoryRow }, shared: ShardClass, jobType: string, namespace: string): void {
     this.turn(state);
     const isOfClass = jobType === shared.spec.jobType && namespace === shared.space.name;
     let counter = isOfClass ? this.byClass.get(shared) : undefined;
     if (counter === undefined) {
       const key = placeKey({ namespace, jobType, queue: shared.queue.name });
-      this.counters.set(key, (counter = this.counters.get(key) ?? { count: 0 }));
+      this.counters.set(key, (counter = this.counters.get(key) ?? { count: 0, durations: new Map() }));
       if (isOfClass) this.byClass.set(shared, counter);
     }
     counter.count++;
+    const { startAtMs, endAtMs } = state.record;
+    if (startAtMs > 0 && supports(state, "keptDurations")) addTo(counter.durations, bucketOf(endAtMs - startAtMs), 1);
   }
 
   /** Of the current minute, or a stored one, by `placeKey`. */
-  countsIn(minute: number): [key: string, count: number][] {
-    if (minute === this.minute) return [...this.counters].map(([key, { count }]) => [key, count]);
-    return decodeCounts(this.cold.get(coldKeys.completions(minute)) as Uint8Array);
+  countsIn(minute: number): ReadonlyMap<string, Counter> {
+    return minute === this.minute ? this.counters : decodeCounts(this.cold.get(coldKeys.completions(minute)) as Uint8Array);
   }
 
-  private take(counts: readonly [key: string, count: number][]): void {
-    this.counters = new Map(counts.map(([key, count]) => [key, { count }]));
+  private take(counts: ReadonlyMap<string, Counter>): void {
+    this.counters = new Map(counts);
     this.byClass = new WeakMap();
   }
 
   private encodeCounters(): Uint8Array {
     const out = new ByteWriter(64);
-    for (const [key, { count }] of this.counters) {
+    for (const [key, { count, durations }] of this.counters) {
       out.string(key);
-      out.u32(count);
+      out.u32(durations.size > 0 ? count + TIMED : count);
+      if (durations.size > 0) out.u16(durations.size);
+      for (const [bucket, runs] of durations) {
+        out.u16(bucket);
+        out.u32(runs);
+      }
     }
     return out.take();
   }
@@ -94,8 +105,12 @@ export class CompletedRuns {
   }
 }
 
-function decodeCounts(value: Uint8Array): [key: string, count: number][] {
-  const counts: [string, number][] = [];
-  for (const input = new ByteReader(value); input.left > 0;) counts.push([input.string(), input.u32()]);
+function decodeCounts(value: Uint8Array): Map<string, Counter> {
+  const counts = new Map<string, Counter>();
+  for (const input = new ByteReader(value); input.left > 0;) {
+    const [key, count, durations] = [input.string(), input.u32(), new Map<number, number>()];
+    for (let left = count >= TIMED ? input.u16() : 0; left > 0; left--) durations.set(input.u16(), input.u32());
+    counts.set(key, { count: count % TIMED, durations });
+  }
   return counts;
 }

@@ -1,10 +1,13 @@
 // The filters and sort orders of lists.
 
+import type { HistoryRow } from "../history.ts";
 import type { endings } from "../history.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 import type { CountedStatus } from "../places.ts";
 
 export const jobSorts = ["name", "-name", "next_run", "-next_run", "time", "-time"] as const;
+export const runSorts = ["duration", "-duration"] as const;
+export type RunSort = (typeof runSorts)[number];
 export type JobSort = (typeof jobSorts)[number];
 
 /** A label that a job must have. Without a value, any value matches. */
@@ -69,6 +72,8 @@ export type ExecutionFilter = ByJob & {
   readonly ranOn?: string | undefined;
   /** Set by a count. It leaves out history records after this ordinal, and the others may come without their job's id. */
   readonly countUpTo?: number | undefined;
+  /** Set by a sort. It leaves out unfinished runs, and the records that it rejects. */
+  readonly admits?: ((row: HistoryRow) => boolean) | undefined;
   /** Scheduled times in [fromMs, toMs); of a range any of its due times. */
   readonly fromMs?: number | undefined;
   readonly toMs?: number | undefined;

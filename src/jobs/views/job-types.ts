@@ -1,5 +1,7 @@
 // The counts and workers of one job type.
 
+import type { Percentiles } from "../durations.ts";
+
 /** counted.ts defines the counts of jobs and runs. */
 export type TypeCounts = {
   readonly scheduled: number;
@@ -19,5 +21,12 @@ export type TypeCounts = {
   readonly lastRetry: { readonly jobId: string; readonly executionId: string; readonly error: string | undefined } | undefined;
 };
 
-/** `workerIds` names the first few of the `workers`. */
-export type JobTypeView = TypeCounts & { readonly jobType: string; readonly workers: number; readonly workerIds: readonly string[] };
+/** `took` is of the `completed` runs. `workerIds` names the first few of the `workers`. */
+export type JobTypeView = TypeCounts & {
+  readonly jobType: string;
+  readonly took: Percentiles | undefined;
+  readonly workers: number;
+  readonly workerIds: readonly string[];
+};
+
+export type TypeDurations = Percentiles & { readonly jobType: string };

@@ -183,14 +183,15 @@ class JobsRoutes:
     def executions(self, job_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
-            to: Optional[Union[str, datetime]] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
+            to: Optional[Union[str, datetime]] = None, sort: Optional[Literal["duration", "-duration"]] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/jobs/{job_id}/executions
 
         Lists a job's executions, newest first. A page can be shorter than its limit, or even empty. Keep going while the Link header
         has a next page
         """
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/executions", query={"consistency": consistency, "limit": limit,
-                "status": status, "job_type": job_type, "from": from_, "to": to}, headers={"Cache-Control": cache_control})
+                "status": status, "job_type": job_type, "from": from_, "to": to, "sort": sort}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def result(self, job_id: str, *, wait: Optional[str] = None, receipt: Optional[str] = None,
@@ -349,17 +350,18 @@ class ExecutionsRoutes:
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, limit: Optional[int] = None,
             status: Optional[Literal["queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown", "warned",
             "retrying", "sleeping", "cancelling"]] = None, job_type: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
-            to: Optional[Union[str, datetime]] = None, job_id: Optional[str] = None, node_id: Optional[str] = None,
-            ran_on: Optional[str] = None, namespace: Optional[str] = None, label: Optional[str] = None, labels: Optional[str] = None,
-            search: Optional[str] = None, match: Optional[str] = None, cache_control: Optional[str] = None) -> Iterator[types.Execution]:
+            to: Optional[Union[str, datetime]] = None, sort: Optional[Literal["duration", "-duration"]] = None,
+            job_id: Optional[str] = None, node_id: Optional[str] = None, ran_on: Optional[str] = None, namespace: Optional[str] = None,
+            label: Optional[str] = None, labels: Optional[str] = None, search: Optional[str] = None, match: Optional[str] = None,
+            cache_control: Optional[str] = None) -> Iterator[types.Execution]:
         """GET /api/v1/executions
 
         Lists executions: live ones, then the rest, newest first. With node_id, those running on that node. A page can be shorter than
         its limit, or even empty. Keep going while the Link header has a next page
         """
         call = Call("GET", "/api/v1/executions", query={"consistency": consistency, "limit": limit, "status": status, "job_type": job_type,
-                "from": from_, "to": to, "job_id": job_id, "node_id": node_id, "ran_on": ran_on, "namespace": namespace, "label": label,
-                "labels": labels, "search": search, "match": match}, headers={"Cache-Control": cache_control})
+                "from": from_, "to": to, "sort": sort, "job_id": job_id, "node_id": node_id, "ran_on": ran_on, "namespace": namespace,
+                "label": label, "labels": labels, "search": search, "match": match}, headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def get(self, execution_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.Execution:

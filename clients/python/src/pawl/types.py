@@ -2682,6 +2682,8 @@ class JobTypesListResponseItem(TypedDict):
     waiting: int
     paused: int
     completed_last_hour: Optional[int]
+    median_duration_ms: Optional[int]
+    p95_duration_ms: Optional[int]
     oldest_waiting_at: Optional[str]
     retrying_since: Optional[str]
     last_retry: Optional[JobTypesListResponseItemLastRetry]

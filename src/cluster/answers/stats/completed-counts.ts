@@ -1,12 +1,13 @@
 // Counts the runs that completed in the last hour, by namespace, type and queue. The state has these counts since version 5. Those of runs
-// before the upgrade are read from the history.
+// before the upgrade are read from the history, without their durations.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
+import { addTo } from "../../../jobs/durations.ts";
 import { endings, type HistoryRow } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
-import { COUNTED_MINUTES } from "../../../jobs/tables/completions.ts";
+import { COUNTED_MINUTES, type Counter } from "../../../jobs/tables/completions.ts";
 import { limits } from "../../../limits.ts";
 import { findSpec } from "../namespaces/visibility.ts";
 import type { Owners } from "../owners.ts";
@@ -20,13 +21,15 @@ const STEP_RECORDS = 64;
 const LATE_MINUTES = 10;
 
 /** By `placeKey`. */
-type Counts = Map<string, number>;
+type Counts = Map<string, Counter>;
+/** The minutes in `left` haven't been added yet. */
+type StoredSum = { readonly stored: readonly number[]; readonly minute: number; readonly left: number[]; readonly counts: Counts };
 
 export class CompletedCounts {
   private readonly state: State;
   private readonly history: HistoryReader;
   private readonly owners: Owners;
-  private storedSum: { readonly stored: readonly number[]; readonly minute: number; readonly counts: Counts } | undefined;
+  private storedSum: StoredSum | undefined;
   /** What was read from the history, by minute. It covers the records up to `readUpTo`. */
   private readonly earlier = new Map<number, Counts>();
   private readUpTo = 0;
@@ -55,26 +58,44 @@ export class CompletedCounts {
     }
   }
 
-  /** Undefined while the history from before the upgrade hasn't been read. */
-  lastHour(nowMs: number): ReadonlyMap<string, number> | undefined {
-    if (this.isBehind) return undefined;
+  /** Does most of the work of the next `lastHour` in short steps. */
+  async sumUp(read: Read, nowMs: () => number): Promise<void> {
+    await read.runToEnd(() => this.addStored(nowMs()).left.length === 0);
+  }
+
+  /** A place can come several times. While `isBehind`, runs from before the upgrade are missing. */
+  lastHour(nowMs: number): [key: string, counter: Counter][] {
     const { completions } = this.state;
-    const minute = Math.floor(nowMs / MINUTE_MS);
-    const isRecent = (each: number): boolean => each > minute - COUNTED_MINUTES;
-    const { stored } = completions;
+    let sum = this.addStored(nowMs);
+    while (sum.left.length > 0) sum = this.addStored(nowMs);
+    for (const each of this.earlier.keys()) if (!isRecent(each, nowMs)) this.earlier.delete(each);
+    const current = isRecent(completions.minute, nowMs) ? completions.countsIn(completions.minute) : [];
+    return [sum.counts, current, ...this.earlier.values()].flatMap((counts) => [...counts]);
+  }
+
+  /** Adds one more minute. */
+  private addStored(nowMs: number): StoredSum {
+    const { completions } = this.state;
+    const [{ stored }, minute] = [completions, Math.floor(nowMs / MINUTE_MS)];
     if (this.storedSum?.stored !== stored || this.storedSum.minute !== minute) {
-      this.storedSum = { stored, minute, counts: sumOf(stored.filter(isRecent).map((each) => completions.countsIn(each))) };
+      this.storedSum = { stored, minute, left: stored.filter((each) => isRecent(each, nowMs)), counts: new Map() };
     }
-    for (const each of this.earlier.keys()) if (!isRecent(each)) this.earlier.delete(each);
-    const current = isRecent(completions.minute) ? completions.countsIn(completions.minute) : [];
-    return sumOf([this.storedSum.counts, current, ...this.earlier.values()]);
+    const { left, counts } = this.storedSum;
+    const next = left.at(-1);
+    for (const [key, { count, durations }] of next === undefined ? [] : completions.countsIn(next)) {
+      const sum = counterIn(counts, key);
+      sum.count += count;
+      for (const [bucket, runs] of durations) addTo(sum.durations, bucket, runs);
+    }
+    left.pop();
+    return this.storedSum;
   }
 
   private get uncountedOrdinal(): number {
     return this.state.completions.uncountedOrdinal ?? this.state.lastOrdinal;
   }
 
-  private get isBehind(): boolean {
+  get isBehind(): boolean {
     return this.readUpTo < this.uncountedOrdinal;
   }
 
@@ -107,13 +128,16 @@ export class CompletedCounts {
     const spec = findSpec(this.state, jobId);
     const key = placeKey({ namespace: spec?.namespace ?? "", jobType, queue: spec?.class.queue ?? DEFAULT_QUEUE });
     const minute = Math.floor(endAtMs / MINUTE_MS);
-    const counts = this.earlier.get(minute) ?? new Map<string, number>();
-    this.earlier.set(minute, counts.set(key, (counts.get(key) ?? 0) + 1));
+    const counts = this.earlier.get(minute) ?? new Map<string, Counter>();
+    this.earlier.set(minute, counts);
+    counterIn(counts, key).count++;
   }
 }
 
-function sumOf(parts: readonly Iterable<readonly [key: string, count: number]>[]): Counts {
-  const sum: Counts = new Map();
-  for (const part of parts) for (const [key, count] of part) sum.set(key, (sum.get(key) ?? 0) + count);
-  return sum;
+function isRecent(minute: number, nowMs: number): boolean {
+  return minute > Math.floor(nowMs / MINUTE_MS) - COUNTED_MINUTES;
+}
+
+function counterIn(counts: Counts, key: string): Counter {
+  return counts.getOrInsertComputed(key, () => ({ count: 0, durations: new Map() }));
 }

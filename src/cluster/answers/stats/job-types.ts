@@ -5,13 +5,15 @@ import { executionId } from "../../../base/token.ts";
 import { BUILT_IN_TYPES } from "../../../definition/job-types.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
 import { acceptsJob, hasWithdrawn } from "../../../jobs/apply/admission.ts";
+import { percentilesOf, type Durations } from "../../../jobs/durations.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { isAt, placeOfKey, type CountPlace, type PlaceFilter } from "../../../jobs/places.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
 import type { NodeRow } from "../../../jobs/tables/nodes.ts";
-import type { JobTypeView, TypeCounts } from "../../../jobs/views/job-types.ts";
+import type { JobTypeView, TypeCounts, TypeDurations } from "../../../jobs/views/job-types.ts";
 import { limits } from "../../../limits.ts";
+import { ascending } from "../search/shortlist.ts";
 import type { Caller, Slices } from "../slices.ts";
 import type { CompletedCounts } from "./completed-counts.ts";
 import type { DeadLetterCounts } from "./dead-letter-counts.ts";
@@ -24,7 +26,13 @@ export type KeptCounts = { readonly tables: TableCounts; readonly letters: DeadL
 /** `runsIn` has the namespaces in which the caller may read runs, and so their errors. By default, that is all of them. */
 type TypeFilter = PlaceFilter & { readonly runsIn?: ReadonlySet<string> | undefined };
 
-type Usage = { readonly spaces: Set<string>; readonly tallies: PlaceTally[]; failed: number; completed: number };
+type Usage = {
+  readonly spaces: Set<string>;
+  readonly tallies: PlaceTally[];
+  readonly durations: Durations[];
+  failed: number;
+  completed: number;
+};
 
 export class JobTypeCounts {
   private readonly state: State;
@@ -51,6 +59,7 @@ export class JobTypeCounts {
     const read = this.slices.begin(Number.POSITIVE_INFINITY, caller);
     await letters.catchUp(read);
     await completed.catchUp(this.slices.begin(limits.surveySpendMs, caller), tables.nowMs());
+    await completed.sumUp(read, () => tables.nowMs());
     await tables.catchUp(read);
     const counted = this.countAll(filter);
     const nodes = this.state.nodes.rows.filter(({ session, halt }) => session !== 0 && halt === undefined);
@@ -67,14 +76,31 @@ export class JobTypeCounts {
       // Nodes offer the built-in types by themselves, so those are listed only if a job uses them.
       if (used === undefined && (ids.length === 0 || BUILT_IN_TYPES.has(jobType))) return false;
       const counts = used?.counts ?? this.countsOf(unused(), true, filter);
-      views.push({ jobType, ...counts, workers: ids.length, workerIds: ids.sort().slice(0, WORKERS_NAMED) });
+      const took = percentilesOf(used?.durations ?? []);
+      views.push({ jobType, ...counts, took, workers: ids.length, workerIds: ids.sort().slice(0, WORKERS_NAMED) });
       return false;
     });
     return views;
   }
 
+  /** The types with the longest 95th percentiles, over all namespaces. This needs no count of the tables. */
+  async slowest(most: number): Promise<TypeDurations[]> {
+    const { tables, completed } = this.kept;
+    const read = this.slices.begin(Number.POSITIVE_INFINITY);
+    await completed.sumUp(read, () => tables.nowMs());
+    const left = Map.groupBy(completed.lastHour(tables.nowMs()), ([key]) => placeOfKey(key).jobType).entries();
+    const found: TypeDurations[] = [];
+    await read.run(() => {
+      const [jobType, counters = []] = left.next().value ?? [];
+      const took = percentilesOf(counters.map(([, { durations }]) => durations));
+      if (jobType !== undefined && took !== undefined) found.push({ jobType, ...took });
+      return jobType === undefined;
+    });
+    return found.sort((a, b) => b.p95Ms - a.p95Ms || ascending(a.jobType, b.jobType)).slice(0, most);
+  }
+
   /** Takes all counts between the same two entries, so that a job which moves from one to another is counted once. */
-  private countAll(filter: TypeFilter): Map<string, { readonly spaces: ReadonlySet<string>; readonly counts: TypeCounts }> {
+  private countAll(filter: TypeFilter): Map<string, Usage & { readonly counts: TypeCounts }> {
     const { tables, letters, completed } = this.kept;
     const byType = new Map<string, Usage>();
     const usageAt = (place: CountPlace): Usage => {
@@ -86,10 +112,12 @@ export class JobTypeCounts {
     };
     for (const tally of tables.tallies()) usageAt(tally.place).tallies.push(tally);
     for (const { place, count } of letters.places()) usageAt(place).failed += count;
-    const lastHour = completed.lastHour(tables.nowMs());
-    for (const [key, count] of lastHour ?? []) usageAt(placeOfKey(key)).completed += count;
-    const countsOf = (usage: Usage): TypeCounts => this.countsOf(usage, lastHour !== undefined, filter);
-    return new Map([...byType].map(([name, usage]) => [name, { spaces: usage.spaces, counts: countsOf(usage) }]));
+    for (const [key, { count, durations }] of completed.lastHour(tables.nowMs())) {
+      const usage = usageAt(placeOfKey(key));
+      usage.completed += count;
+      usage.durations.push(durations);
+    }
+    return new Map([...byType].map(([name, usage]) => [name, { ...usage, counts: this.countsOf(usage, !completed.isBehind, filter) }]));
   }
 
   private countsOf({ tallies, failed, completed }: Usage, isCompletedKnown: boolean, { runsIn }: TypeFilter): TypeCounts {
@@ -115,7 +143,7 @@ export class JobTypeCounts {
 }
 
 function unused(): Usage {
-  return { spaces: new Set(), tallies: [], failed: 0, completed: 0 };
+  return { spaces: new Set(), tallies: [], durations: [], failed: 0, completed: 0 };
 }
 
 function retryOf(state: State, slot: number): TypeCounts["lastRetry"] {
