@@ -18,6 +18,9 @@ async function passes(cases: readonly string[], kind: string): Promise<void> {
 
 await describe("the Python worker passes the table of cases", { concurrency: true, ...needsPython() }, () => {
   void test("in threads: all of them", () => passes(Object.keys(workerCases), "threads"));
-  void test("with asyncio: those that depend on how a handler runs", () =>
-    passes(["result", "failure", "cancel", "timeout", "checkpoint", "stop", ...Object.keys(stepCases)], "async"));
+  void test("with asyncio, and in a pool of processes: those that depend on how a handler runs", async () => {
+    const cases = ["result", "failure", "cancel", "timeout", "checkpoint", "stop", ...Object.keys(stepCases)];
+    await passes(cases, "async");
+    await passes(cases, "processes");
+  });
 });

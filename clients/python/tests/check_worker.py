@@ -1,4 +1,4 @@
-"""The worker for `pawl worker check` (docs/http-workers.md). With the argument "async", its handler is a coroutine."""
+"""The worker for `pawl worker check` (docs/http-workers.md). The argument "async" makes its handler a coroutine, and "processes" adds a pool."""
 
 import asyncio
 import sys
@@ -92,8 +92,8 @@ async def flow(payload, attempt):
     return winner.result().topic
 
 
-worker = pawl.connect().worker([flow])
+worker = pawl.connect().worker([flow], processes="processes" in sys.argv)
 worker.handler("check~onFailure")(hook)
 worker.handler("check~onCancel")(hook)
-worker.handler("check")(on_loop if sys.argv[1:] == ["async"] else in_thread)
+worker.handler("check")(on_loop if "async" in sys.argv else in_thread)
 worker.run()

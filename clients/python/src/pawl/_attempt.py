@@ -163,7 +163,6 @@ class Attempt:
         # In a test, no other run can hold a lock that this one waits for.
         self._runs_alone = False
         self._token: str = sent["token"]
-        self._scheduled_at: str = sent["scheduled_at"]
         self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000
         self._start_by = start_by
         # Pawl's clock runs while it waits here, and a timeout would use up a retry.
@@ -179,6 +178,8 @@ class Attempt:
         self._last_progress: dict[str, Any] = {}
         self._shown_step: tuple[str, float] | None = None
         self._must_repeat_step = False
+        # The oldest step in flight, if the handler runs in another process.
+        self._step_elsewhere: tuple[str, float] | None = None
         self._warning: str | None = None
         self._progress_at = self._checkpoint_at = float("-inf")
         self._is_at_most_once: bool = sent.get("at_most_once", False)
@@ -192,7 +193,12 @@ class Attempt:
 
     @property
     def scheduled_at(self) -> datetime:
-        return datetime.fromisoformat(self._scheduled_at.replace("Z", "+00:00"))
+        return parse_instant(self._sent["scheduled_at"])
+
+    @property
+    def event_time(self) -> datetime | None:
+        """For a job with `before`, the time of the event that this run is ahead of."""
+        return parse_instant(text) if (text := self._sent.get("event_time")) else None
 
     @property
     def is_last_attempt(self) -> bool:
@@ -389,6 +395,12 @@ class Attempt:
         if self._steps is not None:
             self._steps.stop()
 
+    def _extend(self, deadline: float, overrun: float) -> None:
+        self._overrun, self.deadline = overrun, deadline
+
+    def _oldest_step(self) -> tuple[str, float] | None:
+        return self._step_elsewhere if self._steps is None else next(iter(self._steps.running.copy().values()), None)
+
     def _repeat_progress(self) -> None:
         with self._lock:
             self._unsent.update(self._last_progress)
@@ -396,7 +408,7 @@ class Attempt:
 
     def _step_report(self, now: float) -> Report | None:
         """Names the oldest step in flight, once it has taken a while. That is no heartbeat, because the step may hang."""
-        oldest = next(iter(self._steps.running.copy().values()), None) if self._steps is not None else None
+        oldest = self._oldest_step()
         slow = oldest if oldest is not None and now - oldest[1] >= STEP_SHOWN_AFTER_SECONDS else None
         if slow == self._shown_step and not self._must_repeat_step:
             return None
@@ -473,6 +485,10 @@ class Attempt:
         now = time.monotonic()
         fields = {"token": self._token, "duration_ms": round((now - (self._started_at or now)) * 1000), **outcome}
         return Report(self._token, "results", to_json({**fields, **unsent, **extra}), {**fields, **instead})
+
+
+def parse_instant(text: str) -> datetime:
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
 def _describe(error: BaseException, depth: int = 0) -> str:

@@ -26,6 +26,18 @@ def close_old_connections() -> None:
         _log.warning("can't renew Django's database connections: %s", error)
 
 
+def close_connections() -> None:
+    """Before a fork, so that no two processes talk over one connection."""
+    if (database := _database()) is None:
+        return
+    for each in database.connections.all():
+        each.close()
+        if hasattr(each, "close_pool"):
+            each.close_pool()
+    if (cache := sys.modules.get("django.core.cache")) is not None:
+        cache.close_caches()
+
+
 class SharedConnections:
     """Django runs the queries of all async handlers in one thread. Others may be using its connections, so only broken ones are closed."""
 

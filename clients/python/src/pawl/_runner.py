@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, Protocol
 
 from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
 from ._django import SharedConnections, close_old_connections
@@ -81,10 +81,22 @@ def own_loop() -> Iterator[asyncio.AbstractEventLoop]:
         thread.join(LOOP_CLOSE_SECONDS)
 
 
-class Runner:
-    """Calls `ended` exactly once for each attempt that it starts, and never from within `start` or `cancel`."""
+class Processes(Protocol):
+    def run(self, attempt: Attempt) -> Report: ...
+    def stop(self, attempt: Attempt) -> None: ...
 
-    def __init__(self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, ended: Callable[[Report], None]) -> None:
+
+class Runner:
+    """Calls `ended` exactly once for each attempt that it starts, and never from within `start` or `cancel`.
+
+    With a `pool`, each thread only waits for a process. `threads` is how many of the caller's own threads call `work`.
+    """
+
+    def __init__(
+        self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, ended: Callable[[Report], None],
+        pool: Processes | None = None, threads: int = 0,
+    ) -> None:
+        self._pool = pool
         self._handlers = handlers
         self._async_types = {job_type for job_type, handler in handlers.items() if is_async(handler)}
         self._loop = loop
@@ -92,7 +104,7 @@ class Runner:
         self._ended = ended
         self._queue: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
         self._django = SharedConnections()
-        self._threads = 0
+        self._threads = threads
         self._tasks: dict[Attempt, asyncio.Task[Report]] = {}
 
     def start(self, attempt: Attempt, running: int) -> None:
@@ -105,25 +117,31 @@ class Runner:
             return
         if self._threads < running:
             # Daemon threads, so that a handler that never returns can't keep the process from exiting.
-            threading.Thread(target=self._work, name=f"pawl-handler-{self._threads}", daemon=True).start()
+            threading.Thread(target=self.work, name=f"pawl-handler-{self._threads}", daemon=True).start()
             self._threads += 1
         self._queue.put(attempt)
 
     def cancel(self, attempt: Attempt) -> None:
-        if self._loop is not None and attempt.job_type in self._async_types:
+        if self._pool is not None:
+            self._pool.stop(attempt)
+        elif self._loop is not None and attempt.job_type in self._async_types:
             self._loop.call_soon_threadsafe(self._cancel_task, attempt)
 
     def close(self) -> None:
         for _ in range(self._threads):
             self._queue.put(None)
 
-    def _work(self) -> None:
-        thread = threading.current_thread()
+    def work(self) -> None:
+        run = self._call if self._pool is None else self._pool.run
         while (attempt := self._queue.get()) is not None:
-            close_old_connections()
-            report = call_handler(self._handlers[attempt.job_type], attempt, thread) if attempt._begin() else attempt._declined()
-            close_old_connections()
-            self._ended(report)
+            self._ended(run(attempt))
+
+    def _call(self, attempt: Attempt) -> Report:
+        handler = self._handlers[attempt.job_type]
+        close_old_connections()
+        report = call_handler(handler, attempt, threading.current_thread()) if attempt._begin() else attempt._declined()
+        close_old_connections()
+        return report
 
     def _start_task(self, attempt: Attempt) -> None:
         def done(task: asyncio.Task[Report]) -> None:

@@ -11,13 +11,13 @@ import socket
 import uuid
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext
+from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from typing import Any, TypeVar
 
 from ._caller import segment
 from ._client import Client
 from ._ledger import Ledger
-from ._runner import Handler, is_async, log, own_loop
+from ._runner import Handler, Processes, is_async, log, own_loop
 from ._session import Mailbox, Session
 from ._stop_signals import stopping_on_signals
 
@@ -34,12 +34,13 @@ class Worker:
     """Takes attempts from a cluster and runs them with your handlers.
 
     It runs up to `concurrency` attempts at once, and holds up to `prefetch` more. `lost_after` and `grace` are seconds.
+    With `processes`, each attempt has a process to itself, which is killed if its handler doesn't stop when it must.
     """
 
     def __init__(
         self, client: Client | None = None, *, name: str | None = None, concurrency: int = 10, prefetch: int = 0,
         tags: Sequence[str] = (), namespaces: Sequence[str] = (), cpu: float = 0, memory_mb: int = 0,
-        lost_after: float = 15, grace: float = 20,
+        lost_after: float = 15, grace: float = 20, processes: bool = False,
     ) -> None:
         if concurrency < 1 or prefetch < 0 or concurrency + prefetch > SLOTS_MAX:
             raise ValueError(f"concurrency must be at least 1, prefetch at least 0, and both together at most {SLOTS_MAX}")
@@ -47,6 +48,10 @@ class Worker:
             raise ValueError("lost_after must be from 15 to 3600 seconds")
         if isinstance(tags, str) or isinstance(namespaces, str):
             raise TypeError('tags and namespaces are lists, like ["gpu"]')
+        if not isinstance(processes, bool):
+            raise TypeError("processes is True or False; concurrency says how many")
+        if processes and not hasattr(os, "fork"):
+            raise ValueError("this system can't fork, so handlers can run only in threads")
         offered = {"tags": list(tags), "namespaces": list(namespaces), "cpu": cpu, "memory_mb": memory_mb}
         self._offer: dict[str, Any] = {"slots": concurrency + prefetch, **{key: value for key, value in offered.items() if value}}
         self._client = client
@@ -54,6 +59,7 @@ class Worker:
         self._concurrency = concurrency
         self._lost_after = lost_after
         self._grace = grace
+        self._has_processes = processes
         self._handlers: dict[str, Handler] = {}
         # Looked up now, because gevent may have replaced the class since this module was imported.
         self._mailbox: Mailbox = queue.SimpleQueue()
@@ -76,11 +82,27 @@ class Worker:
 
     def run(self) -> None:
         """Works until `stop`, SIGTERM or SIGINT. Raises a PawlError if the cluster permanently refuses the worker."""
-        with stopping_on_signals(self.stop), own_loop() if any(map(is_async, self._handlers.values())) else nullcontext() as loop:
-            self._prepare(loop)()
+        self._run_within(nullcontext())
+
+    def _run_within(self, companion: AbstractContextManager[object]) -> None:
+        """`companion` is entered after the pool's fork, so it can start threads."""
+        with ExitStack() as stack:
+            stack.enter_context(stopping_on_signals(self.stop))
+            loop = pool = None
+            if self._has_processes:
+                # multiprocessing is slow to import, and most programs only queue jobs.
+                from ._pool import Pool
+
+                pool = stack.enter_context(closing(Pool(self._handlers, self._mailbox.put)))
+            elif any(map(is_async, self._handlers.values())):
+                loop = stack.enter_context(own_loop())
+            stack.enter_context(companion)
+            self._prepare(loop, pool)()
 
     async def run_async(self) -> None:
         """Like `run`, on your event loop. It leaves signals to you; `stop` or cancelling it stops the worker gracefully."""
+        if self._has_processes:
+            raise RuntimeError("handlers in other processes can't share your event loop; call run()")
         loop = asyncio.get_running_loop()
         executor = ThreadPoolExecutor(1, "pawl-worker")
         running = loop.run_in_executor(executor, self._prepare(loop))
@@ -100,7 +122,7 @@ class Worker:
         """Starts a graceful stop and returns. A second call ends the grace period. Any thread or signal handler can call it."""
         self._mailbox.put("stop")
 
-    def _prepare(self, loop: asyncio.AbstractEventLoop | None) -> Callable[[], None]:
+    def _prepare(self, loop: asyncio.AbstractEventLoop | None, pool: Processes | None = None) -> Callable[[], None]:
         """Returns the function that runs the worker."""
         if not self._handlers:
             raise RuntimeError('the worker has no handlers; add one with @worker.handler("resize")')
@@ -108,11 +130,10 @@ class Worker:
             raise RuntimeError("a worker runs only once; create another")
         caller = (self._client or Client())._caller
         self._has_run = True
-        host = re.sub(r"[^A-Za-z0-9._-]", "-", socket.gethostname()).lstrip("._-")[:50] or "python"
-        name = self._name or os.environ.get("PAWL_WORKER_NAME") or f"{host}-{os.getpid()}"
+        name = self._name or default_name()
         lost_after = f"{round(self._lost_after * 1000)}ms"
         description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
-        ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"])
+        ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"], pool)
         ledger.compares_settings = self._compares_settings
         home = (os.getpid(), *sorted(each.server.url for each in caller.servers))
         _warn_of_shared_types(home, description)
@@ -126,6 +147,11 @@ class Worker:
                 del _running[home, free_name]
 
         return work
+
+
+def default_name() -> str:
+    host = re.sub(r"[^A-Za-z0-9._-]", "-", socket.gethostname()).lstrip("._-")[:50] or "python"
+    return os.environ.get("PAWL_WORKER_NAME") or f"{host}-{os.getpid()}"
 
 
 def _claim_name(home: object, name: str, description: dict[str, Any]) -> str:

@@ -609,9 +609,10 @@ class WorkflowSteps(Steps):
     def _renew_deadline(self) -> None:
         if self._plain is not None:
             return
-        end = self._last_timeout()
-        self._attempt._overrun = 0 if end is None else OVERRUN_SECONDS + SLACK_SECONDS
-        self._attempt.deadline = time.monotonic() + self._job.timeout_ms / 1000 if end is None else end
+        if (end := self._last_timeout()) is None:
+            self._attempt._extend(time.monotonic() + self._job.timeout_ms / 1000, 0)
+        else:
+            self._attempt._extend(end, OVERRUN_SECONDS + SLACK_SECONDS)
 
     def seconds_left(self) -> float:
         own = enclosing.get()
