@@ -52,6 +52,7 @@ const largeFolders = ["api", "cluster", "storage", "cli", "schedule", "jobs", "p
 const required = [
   "sim/sim.",
   "process/small-machine.",
+  "python/django.",
   ...under("lifecycle", "pairs settings families"),
   ...under("released", "breaks command-line data hold kept names upgrade compat/same-result"),
   "released/older-",

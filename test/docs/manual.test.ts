@@ -21,7 +21,8 @@ import { blocksOf, codePieces, firstCells, linksOf, manualPages, pageAt, root, t
 const pages = manualPages();
 
 const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
-const ofPython = ["_client", "_attempt", "_worker", "_library", "testing"].map((name) => `clients/python/src/pawl/${name}.py`);
+const ofPython = ["_client", "_attempt", "_worker", "_library", "testing", "django/_tasks", "django/_jobs", "django/_backend"]
+  .map((name) => `clients/python/src/pawl/${name}.py`);
 const ofTests = ["test/dashboard/chromium.ts", "test/support/processes.ts", "bin/run.mjs", "test/python/python.ts", ...ofPython]
   .map((name) => readFileSync(join(root, name), "utf8")).join("");
 const code = sources.map((name) => readFileSync(join(root, "src", name), "utf8")).join("") + ofTests;
@@ -125,7 +126,8 @@ test("the table of permissions lists every permission once", () => {
 
 test("every metric that the manual names is told by a node", async () => {
   const told = families(await toldMetrics());
-  const named = pages.flatMap(codePieces).flatMap((piece) => piece.match(/\bpawl_(?!outbox|client-)[a-z0-9_]+(?![a-z0-9_<])/g) ?? []);
+  const pattern = /\bpawl_(?!outbox|client-|worker\b)[a-z0-9_]+(?![a-z0-9_<])/g;
+  const named = pages.flatMap(codePieces).flatMap((piece) => piece.match(pattern) ?? []);
   assert.ok(named.length > 50, `only ${named.length} were found`);
   for (const name of named) assert.ok(told.has(name) || told.has(name.replace(/_bucket$/, "")), `there is no metric ${name}`);
 });
@@ -169,6 +171,8 @@ test("every setting, variable and code that the manual names exists", () => {
     const isSetting = /^[a-z]+\.[a-z_]+$/.test(piece) && tables.has(piece.split(".")[0]) && !isFile;
     // Variables of attempts and of the command line, error codes, statuses and fields are words of the sources.
     if (piece.startsWith("pawl_")) continue;
+    // Its table of Celery's names isn't about Pawl's code.
+    if (path === "docs/django.md" && pageAt(path).text.split("## Coming from Celery")[1]?.includes(piece)) continue;
     if (!isSetting && !/^PAWL_[A-Z_]+$|^[a-z]+(_[a-z]+)+$/.test(piece)) continue;
     checked++;
     assert.ok(known.has(piece) || (!isSetting && code.includes(piece)), `${path}: there is no ${piece}`);

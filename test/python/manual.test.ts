@@ -62,7 +62,7 @@ async function assertOutput({ env, folder }: Fixture, file: string): Promise<voi
 await test("the examples of the Python page work", needsPython(), async (t) => {
   assert.deepEqual(
     [...examples.keys()],
-    ["tasks.py", "enqueue.py", "orders.py", "test_tasks.py", "traces.py", "django_worker.py", "errors.py", "long_jobs.py", "routes.py"],
+    ["tasks.py", "enqueue.py", "orders.py", "test_tasks.py", "traces.py", "errors.py", "long_jobs.py", "routes.py"],
   );
   const fixture = await setUp(t);
   const { client } = fixture;
@@ -95,24 +95,4 @@ with test_pawl([order]) as jobs: job = jobs.enqueue(order, "tea"); jobs.advance(
   const stopAgain = await startWorker(t, fixture, "quick_jobs.py");
   assert.deepEqual((await waitForRun(client, "export", "completed")).result, { resumed_at: resumedAt });
   await stopAgain();
-});
-
-const LOSES_CONNECTION = `import pawl
-from django.db import connection
-
-@pawl.define_job("resize", retry={"attempts": 1})
-def resize():
-    connection.cursor().execute("SELECT 1")
-    connection.connection.close()
-`;
-
-await test("the Django worker of the Python page outlives its database connections", needsPython("django"), async (t) => {
-  const fixture = await setUp(t);
-  const { folder, env } = fixture;
-  writeFileSync(join(folder, "settings.py"), 'DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}}');
-  writeFileSync(join(folder, "tasks.py"), LOSES_CONNECTION);
-  const stop = await startWorker(t, { ...fixture, env: { ...env, DJANGO_SETTINGS_MODULE: "settings" } }, "django_worker.py");
-  const program = "import pawl, tasks; print([pawl.connect().enqueue(tasks.resize).result() for _ in range(3)])";
-  assert.equal(await runPython(["-c", program], env, folder), "[None, None, None]\n");
-  await stop();
 });

@@ -1,4 +1,4 @@
-"""The worker for `pawl worker check` (docs/http-workers.md). The argument "async" makes its handler a coroutine, and "processes" adds a pool."""
+"""The worker for `pawl worker check` (docs/http-workers.md). Its argument is "threads", "async" or "processes"."""
 
 import asyncio
 import sys

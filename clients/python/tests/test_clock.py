@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import os
+import sqlite3
 import unittest
 from contextlib import suppress
 from datetime import date, timedelta
@@ -230,6 +231,21 @@ class ClockTest(unittest.TestCase):
         self.assertFalse(jobs.status(stale).done)
         jobs.advance("2m")
         self.assertRaisesRegex(pawl.JobFailed, "^can't read the payload: expected str", stale.result)
+
+    def test_advance_sends_the_outbox(self):
+        database = sqlite3.connect(":memory:")
+        database.execute("CREATE TABLE pawl_outbox (id INTEGER PRIMARY KEY, job_id TEXT, job TEXT, error TEXT)")
+        jobs.outbox(database.cursor()).enqueue(note, "rolled back")
+        database.rollback()
+        with database:
+            job_id = jobs.outbox(database.cursor()).set(note, "committed", key="outbox", in_="1m")
+        jobs.advance("1m")
+        self.assertEqual(([text for text, _ in ran], jobs.result(job_id)), (["committed"], "committed"))
+        self.assertEqual(database.execute("SELECT * FROM pawl_outbox").fetchall(), [])
+        database.close()
+        with self.assertLogs("pawl", "WARNING") as logs:
+            jobs.advance()
+        self.assertIn("a connection that stays open", logs.output[0])
 
     def test_mistakes_are_explained(self):
         self.assertRaisesRegex(pawl.Rejected, "can't go back", jobs.advance, -1)

@@ -108,7 +108,8 @@ class OutboxTest(unittest.TestCase):
         with TestPawl([note]) as jobs, mock.patch.object(outbox, "ROUND_ROWS_MAX", 2), self.assertLogs("pawl.outbox"):
             jobs.set(note, "old", key="moved").result()
             jobs.client.request("PUT", "/api/v1/namespaces/default", {"jobs_max": 2})
-            calls, sender = jobs.outbox(self.cursor), outbox.Sender(self.connect, jobs.client)
+            # With jobs.outbox(), advancing would send all rows at once.
+            calls, sender = pawl.JobOutbox(jobs, self.cursor), outbox.Sender(self.connect, jobs.client)
             self.addCleanup(sender.close)
             moved, *_ = [calls.set(note, key, key=key) for key in ("moved", "cancelled", "refused", "unreadable")]
             calls.cancel(note, "cancelled")

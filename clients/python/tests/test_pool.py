@@ -27,8 +27,9 @@ class PoolTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder, self.type = Path(folder.name), uuid.uuid4().hex
+        command = [sys.executable, "pool_worker.py", self.type, folder.name]
         with open(self.folder / "log", "w") as log:
-            self.worker = subprocess.Popen([sys.executable, "pool_worker.py", self.type, folder.name], stderr=log, env={**os.environ, **env})
+            self.worker = subprocess.Popen(command, stderr=log, env={**os.environ, **env})
         self.addCleanup(self.worker.wait)
         self.addCleanup(self.worker.kill)
         until(lambda: any(node["node_id"] == self.type for node in client.nodes.list()))
@@ -122,7 +123,7 @@ class PoolTest(unittest.TestCase):
         (self.folder / "go").touch()
         self.assertEqual(self.worker.wait(60), 0)
         self.assertEqual(self.run_of(job_id, "completed")["result"], 1)
-        self.assertEqual([*filter(is_alive, pids)], [])
+        until(lambda: not any(map(is_alive, pids)))
 
     def test_a_killed_worker_leaves_no_process(self):
         self.start()

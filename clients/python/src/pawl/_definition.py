@@ -107,6 +107,9 @@ class JobDefinition(Generic[P, R]):
             raise invalid(path, "contains itself, or is nested too deeply") from None
         return written
 
+    def _read_payload(self, payload: object) -> Any:
+        return decode(self._kinds[0], payload, "payload")
+
     def _as_child(self, parent: Attempt, payload: P, settings: dict[str, Any]) -> dict[str, Any]:
         fields = merge(self._fields, setting_fields(settings))
         if "retry" in fields:
@@ -126,13 +129,13 @@ class JobDefinition(Generic[P, R]):
         return self
 
     def _hook_handler(self, name: HookName, around: Around) -> Handler:
-        hook, kind = self._hooks[name], self._kinds[0]
+        hook = self._hooks[name]
         count = len(parameters_of(hook, name))
 
         def call(attempt: Attempt) -> Any:
             # A payload that doesn't fit may be why the run failed, and must not keep the hook from reporting that.
             try:
-                payload = decode(kind, attempt.payload, "payload")
+                payload = self._read_payload(attempt.payload)
             except Mismatch as mismatch:
                 attempt.log(f"the hook gets an unchecked {mismatch}")
                 payload = attempt.payload
@@ -159,13 +162,13 @@ class JobDefinition(Generic[P, R]):
         return bool(lacking)
 
     def _handler(self, around: Around) -> Handler:
-        run, kind, wanted = self.run, self._kinds[0], set(chosen_settings(self._fields))
+        run, kind, wanted = self.run, self._kinds[1], set(chosen_settings(self._fields))
 
         def call(attempt: Attempt) -> Any:
             if not wanted.issubset(attempt._sent.get("chosen_settings", wanted)) and self._warn_of_lacking_settings(attempt):
                 wanted.clear()
             try:
-                payload = decode(kind, attempt.payload, "payload")
+                payload = self._read_payload(attempt.payload)
             except Mismatch as mismatch:
                 raise (Unreadable if self._fields.get("retry", {}).get("invalid", True) else GiveUp)(f"can't read the {mismatch}") from None
             if self._is_workflow:
@@ -178,11 +181,11 @@ class JobDefinition(Generic[P, R]):
 
         def in_thread(attempt: Attempt) -> Any:
             with _within(around, attempt):
-                return _write_result(self._kinds[1], call(attempt))
+                return _write_result(kind, call(attempt))
 
         async def on_loop(attempt: Attempt) -> Any:
             with _within(around, attempt):
-                return _write_result(self._kinds[1], await call(attempt))
+                return _write_result(kind, await call(attempt))
 
         return on_loop if is_async(run) else in_thread
 
@@ -212,6 +215,8 @@ def _write_result(kind: Any, result: object) -> object:
 
 def checked(job: JobDefinition[P, R]) -> JobDefinition[P, R]:
     if not isinstance(job, JobDefinition):
+        if hasattr(job, "module_path"):
+            raise TypeError(f"{job.module_path} is a Django task; use pawl.django.jobs, which keeps its calls in order")
         raise TypeError(f"expected a function decorated with @define_job(...), or define_job(..., input=...); got {job!r}")
     return job
 

@@ -229,5 +229,3 @@ def _serve_forks(control: Connection, worker_pid: int, handlers: Mapping[str, Ha
     finally:
         for pid in children:
             kill_group(pid)
-        for pid in children:
-            os.waitpid(pid, 0)

@@ -19,19 +19,20 @@ from email.message import Message
 from types import SimpleNamespace
 from typing import IO, Any, NoReturn, cast
 
-from ._attempt import Attempt, Cancelled
+from ._attempt import Attempt, Cancelled, Report
 from ._caller import Call, Caller, T, _headers_of, _target_of
 from ._client import Client
 from ._connections import Response
 from ._definition import Around, handlers_of
-from ._errors import Rejected, failure_of, invalid
+from ._errors import PawlError, Rejected, failure_of, invalid
 from ._job import Duration, instant, to_timedelta
-from ._library import AnyJob, Pawl
+from ._library import AnyJob, JobOutbox, Pawl
 from ._parking import current_branch
 from ._results import OnProgress, read_outcome
 from ._routes import Routes
-from ._runner import await_handler, call_handler, is_async, own_loop
+from ._runner import Handler, await_handler, call_handler, is_async, log, own_loop
 from ._steps import Answered, AttemptOver
+from .outbox import Round, Sender, _next_rows, _settle, _Verdicts
 from .types import Execution
 
 __all__ = ["TestPawl", "test_pawl"]
@@ -45,6 +46,8 @@ class TestPawl(Pawl):
 
     `jobs` are the definitions to run, on a worker with `tags`, and `now` is where the clock starts. `set_time` gets the time whenever it
     changes. It starts `pawl` from your PATH, or the command in PAWL_TEST_COMMAND. Use it in a `with` block, or call `close()`.
+
+    `advance()` sends the outbox's rows. It reads them through `outbox`, a DB-API connection, or else that of the cursor that wrote them.
     """
 
     # This keeps pytest from collecting it as a test.
@@ -52,12 +55,13 @@ class TestPawl(Pawl):
 
     def __init__(
         self, jobs: Iterable[AnyJob], *, now: datetime | str | None = None, around: Around | None = None, namespace: str = "default",
-        seed: int = 1, set_time: Callable[[datetime], object] | None = None, tags: Iterable[str] = (),
+        seed: int = 1, set_time: Callable[[datetime], object] | None = None, tags: Iterable[str] = (), outbox: Any = None,
     ) -> None:
         jobs = list(jobs)
         super().__init__(_PipedClient(self._ask), namespace=namespace)
         self._handlers = handlers_of(jobs, around)
         self._set_time = set_time
+        self._given_database, self._database = outbox, outbox
         self._time = datetime.min.replace(tzinfo=timezone.utc)
         self._watched: dict[str, OnProgress | None] = {}
         self._pipe_lock = threading.Lock()
@@ -82,11 +86,25 @@ class TestPawl(Pawl):
         if not self._clock_lock.acquire(blocking=False):
             raise invalid("advance", "jobs are already running; a handler or a second thread can't move the clock or wait for a result")
         try:
+            refusals = self._send_outbox()
             reply = self._ask({"advance_to": _text(time)})
             while "attempt" in reply:
-                reply = self._ask({"ended": self._run(reply["attempt"])})
+                ended = self._run(reply["attempt"])
+                refusals += self._send_outbox()
+                reply = self._ask({"ended": ended})
+            # A row may have waited for an attempt to end.
+            refusals += self._send_outbox()
         finally:
             self._clock_lock.release()
+        if refusals:
+            raise refusals[0]
+
+    def outbox(self, cursor: Any) -> JobOutbox:
+        # Django's cursor has its connection in `db`.
+        own = getattr(cursor, "db", None) or getattr(cursor, "connection", cursor)
+        if self._given_database is None and hasattr(own, "cursor"):
+            self._database = own
+        return super().outbox(cursor)
 
     def runs(self, job: AnyJob | None = None) -> list[Execution]:
         """The runs so far, oldest first, with their status, attempt and error. Pass a definition to get only its runs."""
@@ -107,6 +125,8 @@ class TestPawl(Pawl):
         """Each poll moves an operation on, so there is nothing to wait for."""
 
     def _wait(self, job_id: str, receipt: str | None, timeout: Duration | None, on_progress: OnProgress | None) -> Any:
+        for refusal in self._send_outbox():
+            raise refusal
         if not self.status(job_id, receipt=receipt).done:
             self._watched[job_id] = on_progress
             try:
@@ -119,14 +139,27 @@ class TestPawl(Pawl):
             raise TimeoutError(f"{job_id} hasn't finished, and the clock stands still. {advice}")
         return outcome
 
+    def _send_outbox(self) -> list[PawlError]:
+        """Returns the refusals."""
+        if self._database is None:
+            return []
+        try:
+            self._database.cursor().close()
+        except Exception as error:
+            self._database = None
+            log.warning("test_pawl can't send the outbox: %s; pass it a connection that stays open, as outbox", error)
+            return []
+        return _TestSender(self._database, self.client).send_all()
+
+    def _await(self, handler: Handler, attempt: Attempt) -> Report:
+        assert self._loop is not None
+        return asyncio.run_coroutine_threadsafe(await_handler(handler, attempt, _CAUGHT), self._loop).result()
+
     def _run(self, sent: dict[str, Any]) -> Any:
         """Calls a `def` handler in the test's own thread, so that it sees the test's database transaction."""
         attempt = _WatchedAttempt(sent, self._watched.get(sent["job_id"]), self._ask)
         handler = self._handlers[attempt.job_type]
-        if self._loop is not None and is_async(handler):
-            report = asyncio.run_coroutine_threadsafe(await_handler(handler, attempt, _CAUGHT), self._loop).result()
-        else:
-            report = call_handler(handler, attempt, current_branch(), _CAUGHT)
+        report = self._await(handler, attempt) if is_async(handler) else call_handler(handler, attempt, current_branch(), _CAUGHT)
         return json.loads(report.text)
 
     def _ask(self, message: dict[str, Any]) -> Any:
@@ -171,6 +204,30 @@ def _end(process: subprocess.Popen[bytes]) -> None:
     # Leaving the block closes the pipes and waits. Closing can fail if the process has exited by itself.
     with suppress(BrokenPipeError), process:
         process.kill()
+
+
+class _TestSender(Sender):
+    """Works within the test's own transaction, so it takes no lock and never commits."""
+
+    def __init__(self, database: Any, client: Client) -> None:
+        super().__init__(lambda: database, client)
+        self._uncommitted = SimpleNamespace(cursor=database.cursor, commit=lambda: None)
+        self._refusals: list[PawlError] = []
+
+    def send_all(self) -> list[PawlError]:
+        while self._send() != Round(0, 0):
+            pass
+        return self._refusals
+
+    def _send_rows(self, job_ids: Sequence[str]) -> _Verdicts:
+        verdicts: _Verdicts = {}
+        rows = _next_rows(self._uncommitted.cursor(), job_ids, sorted(self._deferred.job_ids))
+        try:
+            self._deliver(cast(Any, SimpleNamespace(run=lambda work: work(self._uncommitted), check_lock=lambda: None)), rows, verdicts)
+        finally:
+            _settle(self._uncommitted, rows, verdicts, None)
+        self._refusals += filter(None, verdicts.values())
+        return verdicts
 
 
 class _WatchedAttempt(Attempt):

@@ -1,0 +1,111 @@
+"""Sends the outbox's committed rows from a Django process, over a database connection of its own."""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
+from functools import partial
+from typing import Any
+
+from django.apps import apps
+from django.core.files import locks
+from django.db import connections, router
+
+from .._client import Client
+from .._outbox_connection import QUERY_SECONDS, SenderConnection
+from ..outbox import Round, Sender, _fetch, _log, _Row, _Verdicts
+
+#: How long a process keeps its sender's connection for the next commit.
+LINGER_SECONDS = 10.0
+TICK_SECONDS = 0.05
+
+
+def outbox_model() -> Any:
+    return apps.get_model("pawl", "OutboxRow")
+
+
+def outbox_database() -> str:
+    return str(router.db_for_write(outbox_model()))
+
+
+class DjangoSender(Sender):
+    def __init__(self, client: Client) -> None:
+        self._alias = outbox_database()
+        super().__init__(partial(connections.create_connection, self._alias), client)
+        self._last_id: int | None = None
+        self._has_more = False
+
+    def send_committed(self) -> None:
+        """Sends what is there now, except for rows that must wait. It ends even if others keep adding rows."""
+        self._last_id = None
+        while self._send() != Round(0, 0) and self._has_more and not self._stopped.is_set():
+            pass
+
+    def _deliver(self, database: SenderConnection, rows: Sequence[_Row], verdicts: _Verdicts) -> None:
+        if rows and self._last_id is None:
+            self._last_id = database.run(lambda connection: _fetch(connection.cursor(), "SELECT MAX(id) FROM pawl_outbox"))[0][0]
+        self._has_more = bool(rows) and rows[-1].id < (self._last_id or 0)
+        super()._deliver(database, rows, verdicts)
+
+    def _send_rows(self, job_ids: Sequence[str]) -> _Verdicts:
+        with _turn_on_sqlite(connections[self._alias]):
+            return super()._send_rows(job_ids)
+
+
+@contextmanager
+def _turn_on_sqlite(database: Any) -> Iterator[None]:
+    """Senders take turns through a lock in the database. SQLite has none that would leave the application free to write."""
+    if database.vendor != "sqlite" or database.is_in_memory_db():
+        yield
+        return
+    with open(f"{database.settings_dict['NAME']}-pawl".removeprefix("file:"), "ab") as file:
+        until = time.monotonic() + QUERY_SECONDS
+        while not locks.lock(file, locks.LOCK_EX | locks.LOCK_NB):
+            if time.monotonic() >= until:
+                raise TimeoutError("another sender holds the outbox")
+            time.sleep(TICK_SECONDS)
+        try:
+            yield
+        finally:
+            locks.unlock(file)
+
+
+class Courier:
+    """Sends after each commit, in a thread, so that no request waits for Pawl. What it fails to send stays for the worker."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        # Each process has its own, because a fork copies locks but not their threads. The lock is held while the thread runs.
+        self._processes: dict[int, tuple[threading.Lock, threading.Event]] = {}
+
+    def wake(self) -> None:
+        running, wanted = self._processes.setdefault(os.getpid(), (threading.Lock(), threading.Event()))
+        wanted.set()
+        if running.acquire(blocking=False):
+            # Not a daemon, so that a script sends its rows before it exits.
+            threading.Thread(target=self._run, args=(running, wanted), name="pawl-courier", daemon=False).start()
+
+    def _run(self, running: threading.Lock, wanted: threading.Event) -> None:
+        while True:
+            try:
+                with closing(DjangoSender(self._client)) as sender:
+                    while _is_wanted_soon(wanted):
+                        wanted.clear()
+                        sender.send_committed()
+            except Exception as error:
+                wanted.clear()
+                _log.warning("can't send the outbox now, so the worker will: %s", error)
+            running.release()
+            if not (wanted.is_set() and running.acquire(blocking=False)):
+                return
+
+
+def _is_wanted_soon(wanted: threading.Event) -> bool:
+    until = time.monotonic() + LINGER_SECONDS
+    while not wanted.wait(TICK_SECONDS):
+        if time.monotonic() >= until or not threading.main_thread().is_alive():
+            return False
+    return True

@@ -1,0 +1,3 @@
+"""Nothing may import this."""
+
+raise SystemExit("a path from the cluster was imported")

@@ -1,0 +1,224 @@
+"""The worker command and the outbox, with a real node and real commits. PAWL_TOKEN has only the grants that the manual names."""
+
+import json
+import logging
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import uuid
+from contextlib import closing
+from pathlib import Path
+from unittest import mock
+
+from django.conf import settings
+from django.db import connection, transaction
+from django.tasks import TaskResultStatus, default_task_backend
+from django.test import TransactionTestCase, override_settings, tag
+
+import pawl
+from pawl.django import jobs
+from pawl.django._sending import Courier, DjangoSender
+from pawl.django.models import OutboxRow
+from shop import tasks
+from shop.models import notes
+from support import closed_port, until
+
+admin = pawl.Client(token=os.environ["ADMIN_TOKEN"])
+logging.disable()
+
+
+def finished(result):
+    until(lambda: result.refresh() or result.is_finished)
+    return result
+
+
+def is_sent():
+    return not OutboxRow.objects.exists()
+
+
+def without_sending():
+    """As if the process had died right after its commit."""
+    return mock.patch.object(Courier, "wake")
+
+
+class RealCase(TransactionTestCase):
+    def setUp(self):
+        self.enterContext(mock.patch("pawl.django._sending.LINGER_SECONDS", 0))
+        self.addCleanup(until, lambda: all(each.name != "pawl-courier" for each in threading.enumerate()))
+
+    def manage(self, *arguments, database=None, **env):
+        """Starts a command on the test's database. Returns its process, and a function that reads its log."""
+        log = Path(self.enterContext(tempfile.TemporaryDirectory()), "log")
+        own = {**json.loads(os.environ["DATABASE"]), "NAME": connection.settings_dict["NAME"], **(database or {})}
+        self.name = uuid.uuid4().hex
+        env = {**os.environ, "DATABASE": json.dumps(own), "PAWL_WORKER_NAME": self.name, **env}
+        with log.open("w") as file:
+            process = subprocess.Popen([sys.executable, "-m", "django", *arguments], stdout=file, stderr=file, env=env)
+        self.addCleanup(process.kill)
+        self.addCleanup(process.wait, 60)
+        self.addCleanup(process.terminate)
+        return process, log.read_text
+
+    def start_worker(self, *arguments, **options):
+        process, log = self.manage("pawl_worker", *arguments, **options)
+        until(lambda: self.assertIsNone(process.poll(), log()) or "connected to" in log())
+        return process, log
+
+
+class WorkerTest(RealCase):
+    @tag("sqlite")
+    def test_tasks_run_in_processes_and_in_threads(self):
+        for flags in [], ["--threads"]:
+            worker, log = self.start_worker(*flags)
+            with mock.patch.object(OutboxRow.objects, "using", side_effect=AssertionError("a call without a key needs no row")):
+                results = tasks.add.enqueue(1, 2), tasks.note_later.enqueue("async"), tasks.flaky.enqueue(2)
+            added, noted, failed = map(finished, results)
+            self.assertEqual((added.return_value, added.worker_ids, noted.status), (3, [self.name], TaskResultStatus.SUCCESSFUL))
+            self.assertEqual([each.exception_class for each in failed.errors], [tasks.OutOfStock] * 2)
+            self.assertRegex(failed.errors[1].traceback, "(?s)in flaky.*attempt 2")
+            worker.terminate()
+            self.assertEqual(worker.wait(60), 0, log())
+            self.assertNotIn("WARNING", log())
+        self.assertEqual(admin.jobs.get("shop:nightly:django")["schedule"]["timezone"], "Europe/Berlin")
+
+    def test_what_is_left_is_sent_before_any_work_and_the_rest_later(self):
+        jobs.set(tasks.note, ["cancelled while no worker was up"], key="left")
+        until(is_sent)
+        with without_sending():
+            with transaction.atomic():
+                for number in range(200):
+                    jobs.cancel(tasks.add, number)
+            jobs.cancel(tasks.note, "left")
+            self.start_worker()
+            finished(tasks.note.get_result(jobs.enqueue(tasks.note, ["later"], key="later").id))
+        self.assertEqual(notes(), ["later"])
+
+    def test_a_crash_and_a_timeout_cost_one_attempt_and_leave_no_lock(self):
+        self.start_worker()
+        crashed = finished(tasks.fails.enqueue("crash"))
+        self.assertEqual([each.exception_class for each in crashed.errors], [pawl.JobFailed])
+        self.assertRegex(until(notes)[0], "^crash: the handler's process was ended by signal 9")
+        hung = finished(tasks.hangs_in_a_transaction.get_result(jobs.enqueue(tasks.hangs_in_a_transaction, timeout="1s").id))
+        self.assertRegex(hung.errors[0].traceback, "timed out")
+        self.assertEqual(len(notes()), 1)
+
+    def test_a_process_keeps_its_own_connection_and_replaces_a_broken_one(self):
+        def session():
+            return finished(tasks.database_session.enqueue()).return_value
+
+        self.start_worker("--concurrency=1", database={"CONN_MAX_AGE": None, "CONN_HEALTH_CHECKS": True})
+        first = session()
+        self.assertEqual(session(), first)
+        with connection.cursor() as cursor:
+            others = "datname = current_database() AND pid <> pg_backend_pid()"
+            cursor.execute(f"SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE {others}")
+        pid, backend = session()
+        self.assertEqual((pid, backend == first[1]), (first[0], False))
+        with without_sending():
+            jobs.set(tasks.note, ["the sender has reconnected"], key="reconnected")
+        until(notes)
+
+    def test_no_process_inherits_a_connection(self):
+        program = "from django.db import connection as c; c.ensure_connection(); print('backend', c.connection.info.backend_pid);"
+        program += "from django.core.management import call_command; call_command('pawl_worker')"
+        _, log = self.manage("shell", "-c", program, database={"CONN_MAX_AGE": None})
+        _, backend = finished(tasks.database_session.enqueue()).return_value
+        self.assertRegex(log(), rf"backend (?!{backend}\n)\d+\n")
+
+    def test_an_account_is_deleted_once_its_attempt_has_ended(self):
+        self.start_worker()
+        ann = {"labels": {"user": "ann"}}
+        running = tasks.waits_for_a_note.get_result(jobs.enqueue(tasks.waits_for_a_note, ["ann's text"], **ann).id)
+        until(lambda: running.refresh() or running.status == TaskResultStatus.RUNNING)
+        with transaction.atomic():
+            reminder = jobs.set(tasks.note, ["ann's reminder"], key="ann", in_="1h", **ann)
+            jobs.erase(label="user=ann", cancel=True)
+        # Other people's rows don't wait for it.
+        jobs.set(tasks.note, ["ann's text"], key="bob")
+        until(is_sent)
+        self.assertEqual([default_task_backend.get_result(each.id).args for each in (reminder, running)], [[], []])
+        self.assertEqual(tasks.note.get_result(reminder.id).status, TaskResultStatus.FAILED)
+
+    def test_a_worker_that_could_not_work_says_why(self):
+        narrow = admin.tokens.create(name="narrow", grants=["worker:run@shop"])["token"]
+        row_id = OutboxRow.objects.create(job_id="left").id
+        for process, log, message in [
+            (*self.manage("pawl_worker", PAWL_TOKEN=narrow), "the token lacks jobs:write"),
+            (*self.manage("pawl_worker", PAWL_TOKEN="wrong"), "unauthorized"),
+            (*self.manage("pawl_worker", database={"NAME": "postgres"}), "run manage.py migrate"),
+            (*self.manage("pawl_worker", "--concurrency=0"), "concurrency must be at least 1"),
+        ]:
+            self.assertEqual(process.wait(60), 1)
+            self.assertRegex(log(), f"^CommandError: .*{message}")
+        self.assertIsNone(OutboxRow.objects.get(id=row_id).error)
+
+    def test_a_worker_waits_for_its_database_and_can_be_stopped_meanwhile(self):
+        process, log = self.manage("pawl_worker", database={"HOST": os.devnull})
+        until(lambda: "can't start yet" in log())
+        process.send_signal(signal.SIGINT)
+        self.assertEqual(process.wait(60), 0, log())
+
+
+@tag("sqlite")
+class OutboxTest(RealCase):
+    def test_rows_are_sent_on_commit_without_a_worker(self):
+        with transaction.atomic():
+            result = tasks.add.enqueue(1)
+            self.assertRaisesRegex(pawl.Rejected, "not_found", admin.jobs.get, result.id)
+        until(is_sent)
+        self.assertEqual(admin.jobs.get(result.id)["payload"], {"args": [1], "kwargs": {}})
+
+    def test_a_script_sends_its_rows_before_it_exits(self):
+        program = "from pawl.django import jobs; from shop import tasks; jobs.set(tasks.add, [1], key='script', in_='1h')"
+        process, log = self.manage("shell", "-c", program)
+        self.assertEqual((process.wait(60), is_sent()), (0, True), log())
+
+    def test_calls_with_keys_outlast_an_outage_in_order(self):
+        options = {"namespace": "shop", "servers": closed_port(self), "retry_for": 0}
+        with override_settings(TASKS={"default": {**settings.TASKS["default"], "OPTIONS": options}}):
+            handle = jobs.set(tasks.add, [1], key="outage", in_="1h")
+            jobs.enqueue_many(tasks.add, [[1], [2]], key="outage", in_="1h")
+            self.assertEqual(tasks.add.get_result(handle.id).status, TaskResultStatus.READY)
+            self.assertRaisesRegex(pawl.Rejected, "unavailable", tasks.add.enqueue, 1)
+            self.assertRaisesRegex(pawl.Rejected, "unavailable", jobs.jobs(tasks.add).cancel)
+        self.assertEqual(OutboxRow.objects.count(), 3)
+        jobs.set(tasks.add, [2], key="outage", in_="1h")
+        until(is_sent)
+        self.assertEqual(admin.jobs.get(handle.id)["payload"]["args"], [2])
+
+    def test_a_long_list_never_fills_the_outbox(self):
+        sizes, send = [], DjangoSender.send_committed
+
+        def counted(sender):
+            sizes.append(OutboxRow.objects.count())
+            send(sender)
+
+        self.enterContext(mock.patch("pawl.django._jobs.LIST_PART_ROWS", 10))
+        with mock.patch.object(DjangoSender, "send_committed", counted), without_sending():
+            jobs.enqueue_many(tasks.add, ([number] for number in range(35)), key="long", in_="1h", labels={"list": "long"})
+            self.assertEqual(jobs.jobs(tasks.add).cancel(labels={"list": "long"}).changed, 35)
+        self.assertEqual(sizes, [10, 10, 10, 5])
+
+    def test_senders_take_turns(self):
+        sent, release = [], threading.Event()
+
+        def slowly(sender, change, *_):
+            sent.append(change.job["job_id"])
+            release.wait(60)
+
+        def send():
+            with closing(DjangoSender(admin)) as sender:
+                sender.send_committed()
+
+        OutboxRow.objects.create(job_id="only")
+        with mock.patch.object(DjangoSender, "_send_alone", slowly):
+            (first := threading.Thread(target=send)).start()
+            until(lambda: sent)
+            with mock.patch("pawl._outbox_connection.QUERY_SECONDS", 0.3), mock.patch("pawl.django._sending.QUERY_SECONDS", 0.3):
+                self.assertRaises(TimeoutError, send)
+            release.set()
+            first.join(60)
+        self.assertEqual((sent, is_sent()), (["only"], True))
