@@ -43,7 +43,8 @@ class JobItem(Generic[P]):
     def _fields(self, common: Mapping[str, Any], labels: Mapping[str, str], now: datetime) -> dict[str, Any]:
         """`common` has the list's time. Its `at` or `timezone` may be incomplete without an item's."""
         in_, at, zone = self._time
-        time = common if in_ is None and at is UNSET else {"in_": in_} if at is UNSET else {"in_": in_, "at": at}
+        own: dict[str, Any] = {"in_": in_} if at is UNSET else {"in_": in_, "at": at}
+        time = common if in_ is None and at is UNSET else own
         fields = time_fields({**time, "timezone": common.get("timezone") if zone is None and in_ is None else zone}, now)
         return fields if self._labels is None else {**fields, "labels": {**labels, **self._labels}}
 
