@@ -220,6 +220,7 @@ export const execution = Type.Object({
   checkpoint_at: Type.Optional(instant),
   progress: Type.Optional(Type.Unknown({ description: "What the running attempt last reported" })),
   current_step: currentStep,
+  event_time: Type.Optional(Type.String({ description: "With `rrule` or `before`: the time of the event that it belongs to" })),
   inputs: Type.Optional(Type.Record(text, text, { description: "Its inputs, defaults included, if its trigger set any" })),
   put_aside: Type.Optional(Type.Object({ by: text, at: instant, reason: text })),
   hook: Type.Optional(Type.Object(
@@ -232,7 +233,7 @@ export const occurrences = Type.Object({
   occurrences: Type.Array(
     Type.Object({
       at: instant, status, execution_id: orNull(text), reason: orNull(text), lateness_ms: orNull(Type.Number()),
-      range_to: Type.Optional(instant), range_count: Type.Optional(count),
+      range_to: Type.Optional(instant), range_count: Type.Optional(count), event_time: Type.Optional(instant),
     }),
   ),
 });

@@ -6,7 +6,8 @@ import { formatInstant } from "../base/time.ts";
 import { isTimed } from "../definition/spec.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { Change, ChangeOrigin, JobView } from "../jobs/views.ts";
-import { scheduleOfJob, timezoneOf } from "../schedule/schedule.ts";
+import { Series } from "../schedule/series.ts";
+import { timezoneOf } from "../schedule/schedule.ts";
 import type { System } from "../system.ts";
 import { limits } from "../limits.ts";
 import * as answers from "./answers.ts";
@@ -212,8 +213,8 @@ async function submitInMode(
  */
 function nextRun(jobId: string, { schedule, paused }: JobSpec, nowMs: number): Readonly<Record<string, string>> {
   if (!isTimed(schedule)) return {};
-  const dueMs = schedule.kind === "at" ? schedule.atMs : scheduleOfJob(schedule, hashText(jobId)).nextAfter(nowMs);
-  if (paused || dueMs === undefined) return {};
+  const dueMs = schedule.kind === "at" ? schedule.atMs : new Series(schedule, hashText(jobId), []).firstFrom(nowMs + 1);
+  if (paused || (dueMs === 0 && schedule.kind !== "at")) return {};
   return { "pawl-next-run": formatInstant(dueMs), "pawl-timezone": timezoneOf(schedule) };
 }
 

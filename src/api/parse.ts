@@ -85,7 +85,7 @@ function fieldChecks(body: NewJobBody, known: Known, nowMs: number, jobId: strin
     () => checkEncoding(body.output_encoding),
     () => checkCodes(body, body.job_type),
     () => checkTargetWait(body, body.job_type),
-    ...durationChecks("schedule", body.schedule, ["every", "jitter"]),
+    ...durationChecks("schedule", body.schedule, ["every", "jitter", "before"]),
     ...durationChecks("alert", body.alert, ["after", "at_most_every"]),
     ...[...policyFields, ...propertyFields].flatMap((field) => [
       () => parseFields([field], body, {}),
@@ -123,6 +123,7 @@ function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: strin
   const schedule = whenOf(body, jobId, nowMs) ?? fallback;
   if (schedule === undefined) throw refused("schedule_time", "a job needs schedule_time, schedule, depends_on or alert");
   checkMisfire(body.misfire, schedule);
+  checkExpires(body.expires, schedule);
   requireType(body.job_type, known);
   checkEncoding(body.output_encoding);
   checkCodes(body, body.job_type);
@@ -138,8 +139,13 @@ function checkedSpec(body: NewJobBody, known: Known, nowMs: number, jobId: strin
   const tagged = placement === undefined ? body : { ...body, placement };
   const placed = everyNodeOf(schedule, body.every_node) === true ? { ...tagged, every_node: true } : tagged;
   if (placed.every_node === true) refuseKeep(body.keep, EVERY_NODE_JOB);
-  const shared = classOf(needs === undefined ? placed : { ...placed, resources: needs }, schedule.kind, carriesPayload(payload));
+  const shared = classOf(needs === undefined ? placed : { ...placed, resources: needs }, overlapKind(schedule), carriesPayload(payload));
   return withFittingTrace(parseFields(propertyFields, body, { ...defaultSpec, schedule, class: shared, payload } as JobSpec));
+}
+
+/** Each event's reminder stands alone, as a one-off job does. */
+function overlapKind(when: WhenSpec): WhenSpec["kind"] {
+  return when.kind === "any" && when.before !== undefined ? "at" : when.kind;
 }
 
 const sharedClasses = new Map<string, ClassSpec>();
@@ -211,6 +217,7 @@ export function jobPatchOf(
   const when = schedule ?? present?.schedule;
   const isOneShot = when?.kind === "at";
   if (when !== undefined) checkMisfire(change.misfire, when);
+  checkExpires(change.expires, when);
   if (isOneShot) checkOwnLimit(change.max_concurrent, change.concurrency_key ?? present?.class.concurrencyKey);
   checkKeyRate(change, present?.class);
   checkQueueOwner(change.queue, present?.namespace);
@@ -222,7 +229,7 @@ export function jobPatchOf(
     ...(change.job_type !== undefined && { jobType: change.job_type }),
     ...policiesOf(needing),
     ...(everyNode !== undefined && { everyNode }),
-    ...(change.overlap === null && { overlap: usualOverlap(when ?? { kind: "cron" }) }),
+    ...(change.overlap === null && { overlap: usualOverlap({ kind: when === undefined ? "cron" : overlapKind(when) }) }),
   };
   const payload = change.payload === undefined ? undefined : payloadOf(change.payload);
   const inputs = change.inputs === undefined ? present?.inputs : change.inputs;
@@ -276,6 +283,10 @@ function checkMisfire(misfire: object | undefined, when: WhenSpec): void {
   if (misfire === undefined || isTimed(when) || when.kind === "boot") return;
   const field = when.kind === "after" ? "depends_on" : "alert";
   throw refused("misfire", `a job with ${field} has no scheduled times to miss; remove this`, "unprocessable");
+}
+
+function checkExpires(expires: string | null | undefined, when: WhenSpec | undefined): void {
+  if (expires && when?.kind === "alert") throw refused("expires", "an alert's messages don't expire; remove this", "unprocessable");
 }
 
 /** The schedule that a body names, undefined if none. A past schedule_time is due at once; a schedule without a future never is. */

@@ -106,7 +106,8 @@ function presentRecent({ executionId, scheduledAtMs, status, tookMs, isWarned }:
 /** The objects of which a change may name a part. */
 export function presentMergeable(spec: JobSpec): Mergeable {
   const { schedule } = spec;
-  return { ...showFields(spec), schedule: presentSchedule(schedule), ...(schedule.kind === "alert" ? presentFollowing(schedule) : {}) };
+  const times = { schedule: presentSchedule(schedule), schedule_time: schedule.kind === "at" ? formatInstant(schedule.atMs) : null };
+  return { ...showFields(spec), ...times, ...(schedule.kind === "alert" ? presentFollowing(schedule) : {}) };
 }
 
 function whenInWords(when: WhenSpec): string {
@@ -159,8 +160,9 @@ export function presentExecution(view: ExecutionView): Json {
 
 /** What few executions have. */
 function presentAbout(view: ExecutionView): Json {
-  const { redriveOf, upstream, forRun, news, result, aside, checkpoint, inputs, progress } = view;
+  const { redriveOf, upstream, forRun, news, result, aside, checkpoint, inputs, progress, eventMs } = view;
   return {
+    ...(eventMs !== undefined && { event_time: formatInstant(eventMs) }),
     ...present("inputs", inputs),
     ...present("redrive_of", redriveOf),
     ...present("upstream", upstream?.map(presentUpstreamRun)),

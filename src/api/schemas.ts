@@ -77,10 +77,17 @@ const calendarUse = Type.Object(
   { ...closed, description: "Nothing is due on the calendar's days off" },
 );
 const PHRASE = 'The schedule in English, like "weekdays at 9:30" or "in 2 hours". It is stored and returned as cron, every, at or any_of';
+const rrule = Type.Unsafe<string | readonly string[]>({
+  type: ["string", "array"], items: { type: "string" }, maxLength: limits.rruleMaxChars, maxItems: 2 * limits.rruleDatesMax + 2,
+  description: "The DTSTART, RRULE, EXDATE and RDATE lines of RFC 5545, as a list or one text. It is returned as a list, in local time",
+});
+const AS_OF = "With rrule or before: when the job was set, if that was earlier. The runs that were due since then still count";
 const scheduleFields = {
   ...ruleFields,
   when: optional(Type.String({ maxLength: limits.phraseMaxChars, description: PHRASE })),
   after_end: optional(Type.Boolean({ description: "With every: the interval counts from the end of each run" })),
+  rrule: optional(rrule),
+  before: optional(Type.String({ maxLength: 64, description: "Runs the job this long ahead of each event. Days are calendar days" })),
   any_of: optional(Type.Unsafe<readonly RuleBody[]>(Type.Array(rule, { minItems: 1, description: SEVERAL }))),
   start_at: optional(Type.String({ maxLength: 64, description: "A timestamp, or a local time with a timezone. Nothing is due before it" })),
   end_at: optional(Type.String({ maxLength: 64, description: "Like start_at. Nothing is due after it, and the job then finishes" })),
@@ -90,8 +97,11 @@ const scheduleFields = {
 };
 
 export const schedule = Type.Object(
-  { ...scheduleFields, at: optional(instant), at_boot: optional(Type.Boolean({ description: "Once for each boot of each node" })) },
-  { ...closed, description: "Exactly one of cron, every, at, any_of, at_boot and when" },
+  {
+    ...scheduleFields, at: optional(instant), at_boot: optional(Type.Boolean({ description: "Once for each boot of each node" })),
+    as_of: optional(Type.String({ maxLength: 64, description: AS_OF })),
+  },
+  { ...closed, description: "Exactly one of cron, every, rrule, at, any_of, at_boot and when" },
 );
 export type ScheduleBody = Static<typeof schedule>;
 

@@ -165,6 +165,11 @@ export const policyRows = {
     flag: "--wait-for-target <duration>", help: "how long a request waits for an unreachable target without using attempts",
     see: "http.md#wait-for-a-target",
   },
+  /** How long after it became due a run may still start an attempt, such as "10m". */
+  expires: {
+    key: "expiresMs", kind: "duration", minMs: limits.expiresMinMs, maxMs: limits.expiresMaxMs, optional: true,
+    flag: "--expires <duration>", help: "how long after it became due a run may still start an attempt", see: "schedules.md#late-runs",
+  },
 } as const satisfies FieldRows;
 
 // oxfmt-ignore

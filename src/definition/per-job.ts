@@ -1,7 +1,7 @@
 // Splits what may differ for every customer from what many jobs share: a concurrency key from its class, and a window from its schedule.
 // Commands carry the whole texts. From state version 5 on, only the shared parts are interned (decision 0125).
 
-import type { AnySpec, RuleSpec } from "./spec.ts";
+import type { AnySpec, DaysSpec, RuleSpec } from "./spec.ts";
 import type { SharedSchedule } from "./stored.ts";
 
 /** Quotes inside JSON strings are escaped, so this matches nothing but the field. */
@@ -26,7 +26,7 @@ const OWN_ANCHOR = 4;
 export function splitWindow(scheduleText: string): { readonly shared: string; readonly window: Window | undefined } {
   const whole = { shared: scheduleText, window: undefined };
   if (!/^\{"kind":"(?:any|days)"/.test(scheduleText)) return whole;
-  const schedule = JSON.parse(scheduleText) as AnySpec | RuleSpec;
+  const schedule = JSON.parse(scheduleText) as AnySpec | DaysSpec;
   const { startMs, endMs, of: rules = [schedule as RuleSpec] } = schedule as Partial<AnySpec>;
   const anchorMs = rules.map(anchorOf).find((ms) => ms !== 0) ?? 0;
   let own = (startMs === undefined ? 0 : OWN_START) | (endMs === undefined ? 0 : OWN_END);
@@ -37,7 +37,7 @@ export function splitWindow(scheduleText: string): { readonly shared: string; re
 }
 
 function anchorOf(rule: RuleSpec): number {
-  return rule.kind === "cron" ? 0 : rule.anchorMs;
+  return "anchorMs" in rule ? rule.anchorMs : 0;
 }
 
 export function hasOwnAnchor({ own = 0 }: InternedSchedule): boolean {

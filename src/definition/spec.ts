@@ -1,6 +1,7 @@
 // Owns: a job's definition as it is stored and travels in the log: validated, with every default filled in. Where it comes from
 // (JSON of a request) and how it is checked is the business of src/api; what it does is decided by the state machine.
 
+import { limits } from "../limits.ts";
 import { withFittingCodes } from "./codes.ts";
 import type { policyRows, propertyRows } from "./fields.ts";
 import type { Changeable, Values } from "./row.ts";
@@ -37,6 +38,22 @@ export type DaysSpec = {
   readonly overlap: OverlapPolicy;
 };
 
+/** `lines` are RFC 5545's, in local time. `lastMs` is the local time of the last occurrence that their COUNT allows. */
+export type RruleSpec = {
+  readonly kind: "rrule";
+  readonly lines: readonly string[];
+  readonly lastMs?: number;
+  readonly timezone: string;
+  readonly gap: GapPolicy;
+  readonly overlap: OverlapPolicy;
+};
+
+/** A single event, for `at` with `before`. */
+export type OnceSpec = { readonly kind: "once"; readonly atMs: number; readonly timezone: string };
+
+/** Calendar days, and then elapsed time. */
+export type Before = { readonly days: number; readonly ms: number };
+
 /** Due whenever one of them is, with what goes for all of them. */
 export type AnySpec = {
   readonly kind: "any";
@@ -49,8 +66,27 @@ export type AnySpec = {
   /** So many executions it makes, then the job ends. Counted by the job, not told by the schedule. */
   readonly runsMax?: number | undefined;
   readonly calendar?: CalendarUse | undefined;
+  /** The job is due this long ahead of each of the times above, its events. */
+  readonly before?: Before | undefined;
+  /** When a series was set, if that was before it was submitted. It is never stored. */
+  readonly asOfMs?: number | undefined;
 };
-export type RuleSpec = CronSpec | EverySpec | DaysSpec;
+/** The last two only occur inside an AnySpec. */
+export type RuleSpec = CronSpec | EverySpec | DaysSpec | RruleSpec | OnceSpec;
+
+/** A series has an `rrule` or a `before`. Each of its runs belongs to an event (H61). */
+export function isSeries(schedule: WhenSpec): schedule is SeriesSpec {
+  return schedule.kind === "any" && (schedule.before !== undefined || schedule.of[0]?.kind === "rrule");
+}
+export type SeriesSpec = AnySpec & { readonly of: readonly [RuleSpec, ...RuleSpec[]] };
+
+/** The moment from which a new series counts. */
+export function setAsOf(asOfMs: number | undefined, nowMs: number): number {
+  return Math.max(nowMs - limits.asOfMaxMs, Math.min(nowMs, asOfMs ?? nowMs));
+}
+
+/** The times from the first event of a record to its last. */
+export type EventSpan = readonly [fromMs: number, toMs: number];
 
 export type HolidayPolicy = "skip" | "next" | "previous";
 /**

@@ -4,9 +4,9 @@
 
 import { ByteWriter, shortAscii, utf8Bytes, utf8Text } from "../base/bytes.ts";
 import { isCarried, payloadSpan, type PayloadSpan } from "./payload-span.ts";
-import { carriesPayload, countingEnds, isTimed } from "./spec.ts";
+import { carriesPayload, countingEnds, isSeries, isTimed } from "./spec.ts";
 import type { AfterSpec, AlertSpec, AnySpec, ClassSpec, CountingEnd, CronSpec } from "./spec.ts";
-import type { DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, SpecSettings, WhenSpec } from "./spec.ts";
+import type { DaysSpec, EverySpec, JobSpec, RetrySpec, RuleSpec, SeriesSpec, SpecSettings, WhenSpec } from "./spec.ts";
 import { isOmitted, policyFields, propertyFields, valuesOf, type Field, type FieldValues } from "./table.ts";
 import { memoized } from "../base/kept.ts";
 
@@ -19,6 +19,8 @@ type StoredZone = { readonly zone?: string; readonly gap?: "skip"; readonly over
 type StoredRule =
   | { readonly every: number; readonly anchor?: number; readonly afterEnd?: true }
   | ({ readonly everyDays: number; readonly first: number } & StoredZone)
+  | ({ readonly rrule: readonly string[]; readonly last?: number } & StoredZone)
+  | { readonly once: number; readonly zone: string }
   | ({ readonly cron: string; readonly days?: 2 } & StoredZone);
 type StoredSchedule =
   | { readonly at: number }
@@ -172,7 +174,7 @@ function storedSchedule(schedule: WhenSpec): Record<string, unknown> {
   if (schedule.kind === "at") return { at: schedule.atMs };
   if (schedule.kind === "boot") return { boot: true };
   if (schedule.kind !== "any") return storedRule(schedule);
-  const { kind: _, of, calendar, ...forAll } = schedule;
+  const { kind: _, asOfMs: __, of, calendar, ...forAll } = schedule;
   const named = calendar && { calendar: { name: calendar.name, onHoliday: calendar.onHoliday } };
   return { several: of.map(storedRule), ...forAll, ...named };
 }
@@ -184,6 +186,8 @@ function storedRule(rule: RuleSpec): Record<string, unknown> {
     return { every: everyMs, ...(anchorMs === 0 ? undefined : { anchor: anchorMs }) };
   }
   if (rule.kind === "days") return { everyDays: rule.everyDays, first: rule.anchorMs, ...storedZone(rule) };
+  if (rule.kind === "rrule") return { rrule: rule.lines, last: rule.lastMs, ...storedZone(rule) };
+  if (rule.kind === "once") return { once: rule.atMs, zone: rule.timezone };
   const { expression, days } = rule;
   return { cron: expression, ...storedZone(rule), ...(days === undefined ? undefined : { days }) };
 }
@@ -206,7 +210,7 @@ function scheduleFrom(stored: StoredSchedule): WhenSpec {
   if ("boot" in stored) return { kind: "boot" };
   if ("alert" in stored) return { kind: "alert", ...stored.alert };
   if (!("several" in stored)) return ruleFrom(stored);
-  const { several, startMs, endMs, jitterMs, runsMax, calendar } = stored;
+  const { several, startMs, endMs, jitterMs, runsMax, calendar, before } = stored;
   return {
     kind: "any",
     of: several.map(ruleFrom),
@@ -215,14 +219,19 @@ function scheduleFrom(stored: StoredSchedule): WhenSpec {
     ...(jitterMs === undefined ? undefined : { jitterMs }),
     ...(runsMax === undefined ? undefined : { runsMax }),
     ...(calendar === undefined ? undefined : { calendar }),
+    ...(before === undefined ? undefined : { before }),
   };
 }
 
 function ruleFrom(stored: StoredRule): RuleSpec {
   if ("every" in stored && stored.afterEnd) return { kind: "every", everyMs: stored.every, anchorMs: 0, afterEnd: true };
   if ("every" in stored) return { kind: "every", everyMs: stored.every, anchorMs: stored.anchor ?? 0 };
+  if ("once" in stored) return { kind: "once", atMs: stored.once, timezone: stored.zone };
   const { zone: timezone = zoneDefaults.timezone, gap = zoneDefaults.gap, overlap = zoneDefaults.overlap } = stored;
   if ("everyDays" in stored) return { kind: "days", everyDays: stored.everyDays, anchorMs: stored.first, timezone, gap, overlap };
+  if ("rrule" in stored) {
+    return { kind: "rrule", lines: stored.rrule, ...(stored.last !== undefined && { lastMs: stored.last }), timezone, gap, overlap };
+  }
   const { cron, days } = stored;
   return { kind: "cron", expression: cron, timezone, gap, overlap, ...(days === undefined ? undefined : { days }) };
 }
@@ -230,7 +239,7 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 /**
  * Returns the key under which jobs share (intern) a schedule, or "" for a one-off job. The key of an interval omits the anchor time,
  * because each job's own due time already shows where its intervals begin. Dependent jobs and alerts don't share schedules. Their key is
- * used to link them to their triggers (apply/dependencies.ts).
+ * used to link them to their triggers (apply/dependencies.ts). A series shares only what apply needs, and the rest is in its definition.
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";
@@ -239,8 +248,19 @@ export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind !== "any") return JSON.stringify(canonicalRule(schedule));
   const { kind, of, startMs, endMs, jitterMs, runsMax, calendar } = schedule;
   const named = calendar && { name: calendar.name, onHoliday: calendar.onHoliday };
-  const shared = JSON.stringify({ kind, of: of.map(canonicalRule), startMs, endMs, jitterMs, calendar: named });
+  const times = isSeries(schedule) ? { of: [], series: seriesKind(schedule) } : { of: of.map(canonicalRule), startMs, endMs };
+  const shared = JSON.stringify({ kind, ...times, jitterMs, calendar: named });
   return runsMax === undefined ? shared : `${runsMax} runs ${shared}`;
+}
+
+export function isSeriesText(scheduleText: string): boolean {
+  return scheduleText.includes('"series":');
+}
+
+function seriesKind({ of: [rule], endMs }: SeriesSpec): SeriesKind {
+  if (rule.kind === "once") return "once";
+  const isEndless = rule.kind !== "rrule" || rule.lines.some((line) => line.startsWith("RRULE") && !/COUNT|UNTIL/.test(line));
+  return isEndless && endMs === undefined ? "endless" : "finite";
 }
 
 /** Splits a schedule's text into the interned part, which jobs share, and the per-job run limit (a prefix like "5 runs "). */
@@ -254,6 +274,7 @@ export function splitText(scheduleText: string): { readonly shared: string; read
 function canonicalRule(rule: RuleSpec): RuleSpec {
   if (rule.kind === "every" && rule.afterEnd) return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: 0, afterEnd: true };
   if (rule.kind === "every") return { kind: rule.kind, everyMs: rule.everyMs, anchorMs: rule.anchorMs };
+  if (rule.kind === "rrule" || rule.kind === "once") return rule;
   const { timezone, gap, overlap } = rule;
   if (rule.kind === "days") return { kind: rule.kind, everyDays: rule.everyDays, anchorMs: rule.anchorMs, timezone, gap, overlap };
   return { kind: rule.kind, expression: rule.expression, timezone, gap, overlap, days: rule.days };
@@ -290,4 +311,5 @@ export function untimedIn(scheduleText: string): AfterSpec | AlertSpec | undefin
 }
 
 /** An interned schedule: either an interval without its anchor time, or a complete schedule of another kind. */
-export type SharedSchedule = Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec;
+export type SharedSchedule = (Omit<EverySpec, "anchorMs"> | CronSpec | DaysSpec | AnySpec) & { readonly series?: SeriesKind };
+type SeriesKind = "once" | "finite" | "endless";

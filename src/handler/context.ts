@@ -24,6 +24,8 @@ export type AttemptContext = StepFunctions & {
   readonly attempt: number;
   /** Milliseconds since 1970 UTC. */
   readonly scheduledAtMs: number;
+  /** With `rrule` or `before`, the time of the event that the run belongs to. */
+  readonly eventTimeMs?: number | undefined;
   /** Aborts at the timeout or a cancellation. */
   readonly signal: AbortSignal;
   readonly logger: HandlerLogger;

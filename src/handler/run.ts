@@ -17,7 +17,7 @@ import { checkpointText, progressJson, refusingLosses, succeededWith } from "./v
 
 /** An attempt, and the transport for its reports. Checkpoints, progress and results travel as JSON text. */
 export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
-  Pick<AttemptContext, "payload" | "jobId" | "traceparent" | "token" | "scheduledAtMs"> & {
+  Pick<AttemptContext, "payload" | "jobId" | "traceparent" | "token" | "scheduledAtMs" | "eventTimeMs"> & {
     readonly namespace?: string | undefined;
     readonly labels?: AttemptContext["labels"] | undefined;
     readonly inputs?: AttemptContext["inputs"] | undefined;
@@ -85,6 +85,7 @@ function contextOf(
   // oxfmt-ignore
   return {
     payload, executionId, jobId, token, attempt, scheduledAtMs, step, sleep,
+    ...(host.eventTimeMs !== undefined && { eventTimeMs: host.eventTimeMs }),
     namespace: host.namespace ?? "default",
     labels: { ...host.labels },
     inputs: { ...host.inputs },

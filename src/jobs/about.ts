@@ -25,6 +25,8 @@ export type About = {
   readonly spans?: readonly [DueSpan];
   /** All inputs, including defaults. Present only if the trigger set at least one. */
   readonly inputs?: Readonly<Record<string, string>>;
+  /** The event of a series that the run belongs to. */
+  readonly eventMs?: number;
   readonly news?: News;
   /** JSON-encoded. */
   readonly result?: string;

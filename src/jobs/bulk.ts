@@ -18,6 +18,7 @@ const FORMAT = 1;
 const MODE_FORMAT = 2;
 const MODE_BYTES = 9;
 const FIXED_BYTES = 21;
+const SCHEDULES_AT = 5;
 const TEXTS_MAX = 0xffff;
 
 /** Texts that are numbered as they come; a value by which one was found is known without making its text again. */
@@ -70,12 +71,12 @@ export class BulkWriter {
     return this.fixed.length + this.bodies.length;
   }
 
-  add(jobId: string, spec: JobSpec, hasFixedTime = false): void {
+  add(jobId: string, spec: JobSpec, hasFixedTime = false, baseMs = baseOf(spec.schedule)): void {
     const { schedule } = spec;
     const { fixed } = this;
     assert(this.count < TEXTS_MAX, "a batch has fewer jobs than its places can name");
     fixed.f64(0);
-    fixed.f64(schedule.kind === "at" ? schedule.atMs : schedule.kind === "every" ? schedule.anchorMs : 0);
+    fixed.f64(baseMs);
     const hasNoText = schedule.kind === "at" || schedule.kind === "boot";
     fixed.u16(hasNoText ? 0 : this.schedules.place(keyOf(schedule), schedule, scheduleText) + 1);
     fixed.u16(this.classes.place(spec.class, spec.class, cachedClassText));
@@ -99,6 +100,11 @@ export class BulkWriter {
     this.begin();
     return batch;
   }
+}
+
+function baseOf(schedule: WhenSpec): number {
+  if (schedule.kind === "at") return schedule.atMs;
+  return schedule.kind === "every" ? schedule.anchorMs : (schedule.kind === "any" && schedule.asOfMs) || 0;
 }
 
 const classTexts = new WeakMap<JobSpec["class"], string>();
@@ -148,6 +154,14 @@ function takeTexts(input: ByteReader, count: number): string[] {
   const texts: string[] = [];
   while (texts.length < count) texts.push(input.string());
   return texts;
+}
+
+/** Reads only the beginning of the batch. */
+export function schedulesIn(batch: Uint8Array): readonly string[] {
+  const input = new ByteReader(batch, SCHEDULES_AT);
+  const count = input.u16();
+  input.u16();
+  return takeTexts(input, count);
 }
 
 function takeMode(input: ByteReader): CreateMode {
@@ -205,7 +219,7 @@ export class Bulk {
     this.view.setFloat64(this.fixedAt + i * FIXED_BYTES, dueMs, true);
   }
 
-  /** Instant of a one-shot, anchor of an interval, else 0. */
+  /** Instant of a one-shot, anchor of an interval, `as_of` of a series, else 0. */
   baseMs(i: number): number {
     return this.view.getFloat64(this.fixedAt + i * FIXED_BYTES + 8, true);
   }

@@ -1,7 +1,7 @@
 // Finds the job definitions that a change would store.
 
 import { parseClass } from "../definition/stored.ts";
-import type { JobSpec } from "../definition/spec.ts";
+import type { JobPatch, JobSpec } from "../definition/spec.ts";
 import { Bulk, BulkWriter, withMode } from "./bulk.ts";
 import type { Change, StepChange } from "./views.ts";
 
@@ -28,12 +28,24 @@ export function mapSpecs(change: Change, jobType: string, mapper: SpecMapper): C
       const bulk = new Bulk(change.batch);
       if (!bulk.classes.some((text) => parseClass(text).jobType === jobType)) return change;
       const writer = new BulkWriter();
-      for (let at = 0; at < bulk.count; at++) writer.add(bulk.jobId(at), mapped(bulk.spec(at)));
+      for (let at = 0; at < bulk.count; at++) writer.add(bulk.jobId(at), mapped(bulk.spec(at)), bulk.hasFixedTime(at), bulk.baseMs(at));
       return { ...change, batch: bulk.mode === undefined ? writer.take() : withMode(writer.take(), bulk.mode) };
     }
     default:
       return change;
   }
+}
+
+/** Whether the change stores a definition, or part of one, that passes the test. */
+export function storesSpec(change: Change, test: (spec: Pick<JobPatch, "schedule" | "class">) => boolean): boolean {
+  if (change.kind === "create" || change.kind === "replace") return test(change.spec);
+  if (change.kind === "update") return test(change.patch);
+  if (change.kind === "signal") return change.start !== undefined && test(change.start);
+  if (change.kind === "manage_step") return change.change !== undefined && storesSpec(change.change, test);
+  if (change.kind === "store_steps") return change.writes.some(({ step }) => step?.kind === "call" && test(step.child?.spec ?? {}));
+  if (change.kind !== "create_many") return false;
+  const bulk = new Bulk(change.batch);
+  return Array.from({ length: bulk.count }, (_, at) => bulk.settings(at)).some(test);
 }
 
 /** Whether the change stores a payload that passes the test, for a job that may have this type. */

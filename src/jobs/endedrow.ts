@@ -3,7 +3,7 @@
 
 import { ByteReader, ByteWriter, utf8Bytes } from "../base/bytes.ts";
 import { memoized } from "../base/kept.ts";
-import type { SpecSettings } from "../definition/spec.ts";
+import type { EventSpan, SpecSettings } from "../definition/spec.ts";
 import type { Removal } from "./bodies.ts";
 import { endings } from "./history.ts";
 import { GROUP_LABEL } from "../base/derived-ids.ts";
@@ -31,6 +31,8 @@ export type EndedFacts = {
   readonly keptUntilMs?: number | undefined;
   /** Without an outline: its last run, if that has details in the state. Since state version 6. */
   readonly lastRun?: number | undefined;
+  /** Its last events, which a later set must not run again (H61). Since state version 8. */
+  readonly events?: readonly EventSpan[] | undefined;
   /** Set if the job's own data was taken out of its row. */
   readonly removal?: Removal | undefined;
 };
@@ -68,20 +70,23 @@ const HAS_KEEP = 128;
 const KEEPS_ID = 64;
 const HAS_LIST_HASH = 32;
 const HAS_OTHER = 16;
-const STATUS_MASK = 15;
+const HAS_EVENTS = 8;
+const STATUS_MASK = 7;
 const removals = [undefined, "expired", "erased", "lost"] as const;
 
 const scratch = new ByteWriter(4_096);
 
 /** `definition` is stored only if the row has no outline. */
 export function encodePlaced(facts: EndedFacts, definition: Uint8Array): Uint8Array {
-  const { endedAtMs, ordinal, lastEnding, outline, keptUntilMs, place = 0 } = facts;
+  const { endedAtMs, ordinal, lastEnding, outline, keptUntilMs, events, place = 0 } = facts;
   const out = scratch;
   out.u8(PLACED_FORMAT);
   out.u8(flagsOf(facts));
   const marks =
     (facts.keepsId === true ? KEEPS_ID : 0) | (outline?.listHash === undefined ? 0 : HAS_LIST_HASH) | (outline?.other ? HAS_OTHER : 0);
-  out.u8((endings as readonly string[]).indexOf(facts.status) | (keptUntilMs === undefined ? 0 : HAS_KEEP) | marks);
+  const extras = (keptUntilMs === undefined ? 0 : HAS_KEEP) | (events === undefined ? 0 : HAS_EVENTS);
+  out.u8((endings as readonly string[]).indexOf(facts.status) | extras | marks);
+  if (events !== undefined) out.string(JSON.stringify(events));
   if (keptUntilMs !== undefined) out.f64(keptUntilMs);
   if (lastEnding !== undefined) out.u8(lastEnding);
   for (const value of [facts.revision, place, ordinal, endedAtMs]) writeNumber(out, value, 0);
@@ -121,6 +126,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
   const flags = input.u8();
   const code = input.u8();
   const status = endings[code & STATUS_MASK] as string;
+  const events = (code & HAS_EVENTS) === 0 ? undefined : (JSON.parse(input.string()) as EventSpan[]);
   const keptUntilMs = (code & HAS_KEEP) === 0 ? undefined : input.f64();
   const lastEnding = (flags & HAS_ENDING) === 0 ? undefined : input.u8();
   const [revision, place, ordinal, endedAtMs] = [readNumber(input, 0), readNumber(input, 0), readNumber(input, 0), readNumber(input, 0)];
@@ -144,6 +150,7 @@ export function decodePlaced(value: Uint8Array): EndedFacts & { readonly definit
     outline: outline && other ? { ...outline, other } : outline,
     keptUntilMs,
     lastRun,
+    ...(events && { events }),
     removal,
     definition,
   };

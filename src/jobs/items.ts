@@ -2,18 +2,23 @@
 // times; a result item says what became of an attempt. Fixed fields, little-endian, no object per item on the way through the log.
 
 import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
+import type { EventSpan } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { warnedText } from "./warnings.ts";
 
 export const planType = {
   due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10, park: 11, release: 12,
+  events: 13, withdraw: 14, expired: 15, expire: 16, crowded: 17,
 } as const;
+/** The types from this one on need state version 8. */
+export const FIRST_NEW_PLAN_TYPE = planType.events;
 
 /** Bytes of each plan item, type byte included. */
 const DUE_BYTES = 31;
 const START_BYTES = 17;
 const RANGE_BYTES = 43;
 const YIELD_BYTES = 19;
+const EVENTS_BYTES = 17;
 const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.due, DUE_BYTES],
   [planType.start, START_BYTES],
@@ -27,6 +32,11 @@ const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.skip, DUE_BYTES],
   [planType.park, START_BYTES],
   [planType.release, START_BYTES],
+  [planType.events, EVENTS_BYTES],
+  [planType.withdraw, YIELD_BYTES],
+  [planType.expired, RANGE_BYTES],
+  [planType.crowded, RANGE_BYTES],
+  [planType.expire, START_BYTES],
 ]);
 
 /** Which types of plan items there are, as bits 1 << type; undefined when one is not known or not whole. */
@@ -93,6 +103,24 @@ export class PlanWriter {
     this.run(planType.release, slot, sequence, attempt, 0);
   }
 
+  /** The execution is too late for another attempt (H62). */
+  expire(slot: number, sequence: number, attempt: number): void {
+    this.run(planType.expire, slot, sequence, attempt, 0);
+  }
+
+  /** Names the first and the last event of the next item (H61). */
+  protected events(fromMs: number, toMs: number): void {
+    this.out.u8(planType.events);
+    this.out.f64(fromMs);
+    this.out.f64(toMs);
+  }
+
+  /** The next command was computed from this revision of a series. If it changes the job, the run for `atMs` is cancelled. */
+  withdraw(job: number, generation: number, revision: number, atMs: number): void {
+    this.row(planType.withdraw, job, generation, revision);
+    this.out.f64(atMs);
+  }
+
   private run(type: number, slot: number, sequence: number, attempt: number, session: number): void {
     this.count++;
     this.out.u8(type);
@@ -122,13 +150,18 @@ export class PlanWriter {
     this.span(planType.paused, job, generation, revision, fromMs, toMs, count, nextDueMs);
   }
 
+  /** As `range`, for due times that are too late to start. */
+  expired(job: number, generation: number, revision: number, fromMs: number, toMs: number, count: number, nextDueMs: number): void {
+    this.span(planType.expired, job, generation, revision, fromMs, toMs, count, nextDueMs);
+  }
+
   /** The job is due at `atMs` and full: its oldest execution is asked to stop. */
   yield(job: number, generation: number, revision: number, atMs: number): void {
     this.row(planType.yield, job, generation, revision);
     this.out.f64(atMs);
   }
 
-  private span(
+  protected span(
     type: number,
     job: number,
     generation: number,
@@ -174,6 +207,8 @@ export class PlanCursor {
   toMs = 0;
   count = 0;
   nextDueMs = 0;
+  /** Set for the items of a series. */
+  events: EventSpan | undefined;
   private readonly view: DataView;
   private at = 0;
 
@@ -182,10 +217,13 @@ export class PlanCursor {
   }
 
   next(): boolean {
-    const { view, at } = this;
+    const { view } = this;
+    let { at } = this;
     if (at >= view.byteLength) return false;
+    this.events = view.getUint8(at) === planType.events ? [view.getFloat64(at + 1, true), view.getFloat64(at + 9, true)] : undefined;
+    if (this.events !== undefined) at += EVENTS_BYTES;
     this.type = view.getUint8(at);
-    if (this.type === planType.start || this.type >= planType.park) {
+    if (this.type === planType.start || this.type === planType.park || this.type === planType.release || this.type === planType.expire) {
       this.slot = view.getUint32(at + 1, true);
       this.sequence = view.getUint32(at + 5, true) + view.getUint16(at + 9, true) * 2 ** 32;
       this.attempt = view.getUint16(at + 11, true);
@@ -197,7 +235,7 @@ export class PlanCursor {
     this.generation = view.getUint16(at + 5, true);
     this.revision = view.getUint32(at + 7, true);
     this.atMs = view.getFloat64(at + 11, true);
-    if (this.type === planType.yield) {
+    if (this.type === planType.yield || this.type === planType.withdraw) {
       this.at = at + YIELD_BYTES;
       return true;
     }

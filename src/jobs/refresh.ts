@@ -28,7 +28,11 @@ export function isStopped(rows: Rows, job: number): boolean {
   const ref = jobs.schedule[job] as number;
   if (ref === 0 || jobs.dueAtMs[job] !== 0 || !jobs.enabled(job)) return false;
   const schedule = schedules.value(ref);
-  return schedule.kind === "any" && schedule.calendar !== undefined && schedule.endMs === undefined && !isUsedUp(rows, job);
+  return calendarIn(schedule) !== undefined && isEndless(schedule) && !isUsedUp(rows, job);
+}
+
+function isEndless(schedule: SharedSchedule): boolean {
+  return (schedule.series ?? "endless") === "endless" && (schedule.kind !== "any" || schedule.endMs === undefined);
 }
 
 /** Whether a due time falls after a calendar change and hasn't been recomputed yet (R1). */

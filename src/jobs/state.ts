@@ -106,6 +106,13 @@ export class State {
   readonly settings = new Settings(this.groups, this.nodes);
   readonly keys: ConcurrencyKeys;
   readonly windows: Windows;
+  /**
+   * Derived, for one command: the series that its leader read, with the scheduled times of the runs that changing them cancels (H61). Those
+   * that have changed since are under 0.
+   */
+  readonly withdrawn = new Map<number, number[]>();
+  /** Derived: how many runs have expired since this process started. */
+  expiredRuns = 0;
   readonly schedules: Interned<InternedSchedule>;
   readonly classes: Interned<ShardClass>;
   readonly events: EventLog;

@@ -19,7 +19,7 @@ import type { CancelledAlong, DueTimesAsked, DueTimesView, ManyJobsChange, Opera
 import type { ApplyBegin, ApplyStep, ManagedAnswer, ManagedQuestion } from "./managed.ts";
 import type { Remembered } from "./past.ts";
 import type { doneWords, ExistingJob, RefusedJob, StepNews } from "./reply.ts";
-import type { JobPatch, JobSpec } from "../definition/spec.ts";
+import type { EventSpan, JobPatch, JobSpec } from "../definition/spec.ts";
 import type { NamespaceView, QueueSettings, StoredHalt } from "./tables/groups.ts";
 import type { Book, StoredAuditRecord } from "./auditrecord.ts";
 import type { PrincipalFields } from "./tables/principals.ts";
@@ -300,6 +300,8 @@ export type JobView = Remembered & Partial<OfferedActions> & {
   readonly nextDueAtMs?: number | undefined;
   readonly skipping?: Skipping | undefined;
   readonly runsMade?: number | undefined;
+  /** Of a series: its upcoming events that already have a record. */
+  readonly recordedEvents?: readonly EventSpan[] | undefined;
   /** Failed attempts in a row, across runs that were replaced. */
   readonly streak?: { readonly failures: number; readonly error: string };
   readonly lastScheduledAtMs?: number | undefined;
@@ -364,6 +366,7 @@ export type ExecutionView = StepLogView & {
   readonly attempts?: readonly AttemptView[] | undefined;
   // Of few; where one execution was asked for.
   readonly inputs?: Readonly<Record<string, string>> | undefined;
+  readonly eventMs?: number | undefined;
   readonly redriveOf?: string | undefined;
   readonly upstream?: readonly UpstreamRun[] | undefined;
   /** The execution of its chain's first job that it is for. */

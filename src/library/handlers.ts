@@ -26,6 +26,7 @@ export type HostContext = Pick<JobContext, Given | "progress" | "save" | "heartb
   readonly [Name in Optional]?: JobContext[Name] | undefined;
 } & LastAttemptSource & {
     readonly scheduledAtMs: number;
+    readonly eventTimeMs?: number | undefined;
     readonly logger: RunLogger;
     /** Called just before the user's handler. Throws if the attempt may no longer start. */
     readonly begin?: () => void;
@@ -170,6 +171,7 @@ function contextOf({ type }: JobDefinition, host: HostContext): JobContext {
     payload, jobType: type, jobId, executionId, namespace, attempt, token, traceparent, checkpoint, labels, inputs, upstream,
     progress, save, heartbeat, step, sleep,
     scheduledAt: new Date(host.scheduledAtMs),
+    eventTime: host.eventTimeMs === undefined ? undefined : new Date(host.eventTimeMs),
     log: Object.assign((message: string) => logger.info(message), logger),
   }));
 }

@@ -150,6 +150,8 @@ export type JobContext<Item extends JobDefinition = JobDefinition> = StepFunctio
   readonly token: string;
   /** When the run was due. */
   readonly scheduledAt: Date;
+  /** With `rrule` or `before`, the time of the event that the run belongs to. A triggered run has none. */
+  readonly eventTime?: Date | undefined;
   /** The job's labels. */
   readonly labels: Readonly<Record<string, string>>;
   /** The values that were passed when the run was triggered by hand. */

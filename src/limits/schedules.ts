@@ -9,6 +9,33 @@ export const scheduleLimits = {
   /** The largest allowed `max_executions`. */
   runsMax: 1_000_000_000,
 
+  rruleMaxChars: 131_072,
+  /** How many dates a recurrence rule may exclude, and how many it may add. */
+  rruleDatesMax: 1_000,
+  rruleCountMax: 10_000,
+  rruleTimesPerDayMax: 288,
+  /** No rule has an occurrence after the year 2299, which bounds every search. */
+  rruleEndMs: Date.UTC(2299, 11, 31, 23, 59, 59),
+  /** The memory for compiled rules, in each thread. */
+  rrulesKeptMaxBytes: 16 * 1024 * 1024,
+  /** How long the leader computes the first due times of series, before the rest waits for its next turn. */
+  seriesSliceMs: 3,
+  /** In the budget of a scan, compiling a series counts as this many rows. */
+  rowsPerSeries: 128,
+  /** How many due times of series a forecast computes. Of the other series, it counts only the next run. */
+  forecastSeriesTimesMax: 100_000,
+  /** An earlier `as_of` counts as this long ago. */
+  asOfMaxMs: 366 * 86_400_000,
+  beforeMaxMs: 366 * 86_400_000,
+  /** How many events may fit into a schedule's `before`. */
+  eventsAheadMax: 1_000,
+  /** A job remembers this many records of upcoming events apart. Beyond that, the time between the nearest counts as recorded too. */
+  recordedEventsMax: 64,
+  expiresMinMs: 1_000,
+  expiresMaxMs: 366 * 86_400_000,
+  /** How long the leader waits for the record of an expired run before it proposes it again. */
+  expiryRepeatMs: 1_000,
+
   /** The number of calendars is capped because every node keeps them all in memory. Each can take up to half a megabyte. */
   calendarsMax: 64,
   calendarDaysMax: 4_096,

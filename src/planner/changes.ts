@@ -9,15 +9,15 @@ import { parseExecutionId } from "../base/token.ts";
 import { dropsOldRuns } from "../definition/misfire.ts";
 import { hashText } from "../base/checksum.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
-import { Bulk, mayReplace } from "../jobs/bulk.ts";
+import { Bulk, mayReplace, schedulesIn } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
-import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
+import { classText, isSeriesText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
-import { patched } from "../definition/spec.ts";
-import type { JobSpec } from "../definition/spec.ts";
+import { isSeries, patched, setAsOf } from "../definition/spec.ts";
+import type { JobSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { isUnsure } from "../jobs/unsure.ts";
@@ -38,13 +38,14 @@ import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
 import { isInPausedQueue, isNodeAway, waitsThrough, afterAction } from "../jobs/breaks.ts";
 import type { SpecAfter } from "../jobs/breaks.ts";
 import { servedOnNodeSince } from "../jobs/everynode.ts";
-import { ByteWriter } from "../base/bytes.ts";
-import { changesRecurring, findTarget, isKept } from "../jobs/apply/upsert.ts";
+import { ByteWriter, joinBytes } from "../base/bytes.ts";
+import { changesRecurring, findTarget, isKept, type UpsertTarget } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workflow-changes.ts";
 import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
 import { withLabels } from "../jobs/families/inheritance.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
+import { eventsAtChange, withdrawals } from "./series.ts";
 import { currentSequence } from "../jobs/apply/continued-runs.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -62,7 +63,7 @@ export function planChange(
   if (change.kind === "create") return { settle: undefined, command: createCommand(state, change, key, nowMs) };
   if (change.kind === "create_many") {
     const bulk = new Bulk(change.batch);
-    fillDueTimes(state, bulk, nowMs);
+    fillDueTimes(state, bulk, nowMs, book.prepared.delete(change.batch));
     const { settle, batch = change.batch } = mayReplace(bulk.mode) ? planReplacements(state, book, bulk, nowMs, servedSinceMs) : {};
     return { settle, command: { kind: "createMany", key, batch } };
   }
@@ -116,6 +117,12 @@ export function planChange(
     if (change.kind === "wake") return { settle: undefined, command: { kind: "wake", key, sequence, wait: change.wait } };
     return { settle: undefined, command: { kind: "cancelExecution", key, sequence } };
   }
+  return planJobChange(state, book, change, key, nowMs, servedSinceMs);
+}
+
+function planJobChange(
+  state: State, book: ScheduleBook, change: JobChange, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served,
+): PlannedChange {
   const job = jobOf(state, change);
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
@@ -124,7 +131,11 @@ export function planChange(
   if (updated === "paused" && key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
   const staysDue = change.kind === "release" || change.kind === "wake_job" || change.kind === "summarize";
   const settle = job === 0 || staysDue ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
-  return { settle, command };
+  const wanted = job !== 0 && change.kind === "update" ? change.patch.schedule : undefined;
+  const withdrawn = wanted && withdrawals(state, job, wanted, settle);
+  if (withdrawn === undefined || change.kind !== "update") return { settle, command };
+  // The next due time of a series depends on the events that are settled.
+  return { settle: settle ? joinBytes(settle, withdrawn) : withdrawn, command: updateCommand(state, change, ref, key, nowMs, settle) };
 }
 
 /** 0 when there is none, or when it is no longer what the change was made from (G2). */
@@ -209,17 +220,43 @@ type Creation = Pick<Extract<Change, { kind: "create" }>, "jobId" | "spec" | "pa
 type CreateCommand = Extract<Command, { kind: "create" }>;
 
 function createCommand(state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number): CreateCommand {
-  const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), nowMs, hashText(jobId));
+  const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), setAtMs(spec.schedule, nowMs), hashText(jobId));
   return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec, payloadJson) };
 }
 
+/** A series runs from the very moment that it is set, which may be before it was submitted. Its due times come after the result. */
+function setAtMs(schedule: WhenSpec, nowMs: number, asOfMs = 0): number {
+  return isSeries(schedule) ? setAsOf(asOfMs || schedule.asOfMs, nowMs) - 1 : nowMs;
+}
+
+/** The first due time of a batch's series, as a new job. */
+function firstDueInBatch(state: State, bulk: Bulk, at: number, nowMs: number): number {
+  const { schedule } = bulk.settings(at);
+  return firstDue(withDays(state, schedule), setAtMs(schedule, nowMs, bulk.baseMs(at)), bulk.idHash(at));
+}
+
+/** Fills in the first due times of a batch's series, which can take several turns. Returns false if the change must wait for the next. */
+export function prepareSeries(state: State, { prepared }: ScheduleBook, change: Plannable, nowMs: number, isOver: () => boolean): boolean {
+  if (change.kind === "create" && isSeries(change.spec.schedule)) return !isOver();
+  if (change.kind !== "create_many" || !schedulesIn(change.batch).some(isSeriesText)) return true;
+  const bulk = new Bulk(change.batch);
+  for (let at = prepared.get(change.batch) ?? 0; at < bulk.count; prepared.set(change.batch, ++at)) {
+    if (isOver()) return false;
+    if (isSeriesText(bulk.scheduleText(at))) bulk.setDueMs(at, firstDueInBatch(state, bulk, at, nowMs));
+  }
+  return true;
+}
+
 /** First due times are filled into the batch itself; a batch that was not taken up gets later ones the next time. */
-function fillDueTimes(state: State, bulk: Bulk, nowMs: number): void {
+function fillDueTimes(state: State, bulk: Bulk, nowMs: number, isPrepared: boolean): void {
   const shared = bulk.schedules.map((text) => sharedDue(withDays(state, JSON.parse(splitText(text).shared) as SharedSchedule), nowMs));
   for (let i = 0; i < bulk.count; i++) {
     const place = bulk.schedule(i);
     const baseMs = bulk.baseMs(i);
-    const due = place === 0 ? Math.max(1, baseMs) : (shared[place - 1] as SharedDue)(baseMs, bulk.idHash(i));
+    // A calendar may have changed since.
+    const isKnown = isPrepared && place !== 0 && shared[place - 1] === undefined && !bulk.scheduleText(i).includes('"calendar"');
+    if (isKnown) continue;
+    const due = place === 0 ? Math.max(1, baseMs) : (shared[place - 1]?.(baseMs, bulk.idHash(i)) ?? firstDueInBatch(state, bulk, i, nowMs));
     // A job that is replaced ignores `paused`.
     const isUndated = bulk.isPaused(i) && !mayReplace(bulk.mode);
     bulk.setDueMs(i, isUndated ? 0 : due);
@@ -231,7 +268,7 @@ type Replacements = { readonly settle?: Uint8Array | undefined; readonly batch?:
 
 /** Also keeps new due times after the last ones fired. */
 function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served): Replacements {
-  const [out, specs] = [new ByteWriter(), new Map<number, Uint8Array>()];
+  const [out, specs, withdrawn] = [new ByteWriter(), new Map<number, Uint8Array>(), new Map<number, Uint8Array | undefined>()];
   for (let i = 0; i < bulk.count; i++) {
     const spec = bulk.settings(i);
     const target = findTarget(state, bulk.jobId(i), spec);
@@ -239,18 +276,38 @@ function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: n
     const labels = labelsAfterSet(state, target, spec);
     const specJson = labels === undefined ? bulk.specJson(i) : withLabels(bulk.specJson(i), labels);
     if (labels !== undefined) specs.set(i, specJson);
-    if (target.lastAtMs >= nowMs) bulk.setDueMs(i, firstDue(withDays(state, spec.schedule), target.lastAtMs, bulk.idHash(i)));
-    if (out.length >= limits.copiesSettledMaxBytes || !changesRecurring(state, target, specJson)) continue;
-    const items = settleItems(state, book, target.job, nowMs, servedSinceMs, specJson);
+    const isSettled = out.length < limits.copiesSettledMaxBytes && changesRecurring(state, target, specJson);
+    const items = isSettled ? settleItems(state, book, target.job, nowMs, servedSinceMs, specJson) : undefined;
     if (items !== undefined) out.raw(items);
+    if (spec.schedule.kind !== "at") redateReplacement(state, bulk, i, target, spec.schedule, nowMs, items);
+    if (!withdrawn.has(target.job)) withdrawn.set(target.job, withdrawals(state, target.job, spec.schedule, items));
   }
+  for (const items of withdrawn.values()) if (items !== undefined) out.raw(items);
   return { settle: out.length === 0 ? undefined : out.take(), batch: specs.size === 0 ? undefined : relabeled(bulk, specs) };
+}
+
+function redateReplacement(
+  state: State, bulk: Bulk, at: number, target: UpsertTarget, schedule: WhenSpec, nowMs: number, settled: Uint8Array | undefined,
+): void {
+  const { job, ended, lastAtMs } = target;
+  // A deleted job's events don't count for the new one.
+  const recorded = job === 0 ? (ended?.events ?? []) : ended === undefined ? eventsAtChange(state, job, settled) : [];
+  if (lastAtMs < nowMs && recorded.length === 0 && !isSeries(schedule)) return;
+  const afterMs = Math.max(setAtMs(schedule, nowMs, bulk.baseMs(at)), lastAtMs, settledUntilMs(state, job, schedule, nowMs));
+  bulk.setDueMs(at, firstDue(withDays(state, schedule), afterMs, bulk.idHash(at), recorded));
+}
+
+/** The due times of a job that has some are recorded ahead of the change. A series may take one more millisecond for that. */
+function settledUntilMs({ jobs }: State, job: number, schedule: WhenSpec, nowMs: number): number {
+  const dueMs = job === 0 ? 0 : (jobs.dueAtMs[job] as number);
+  return dueMs === 0 || dueMs > nowMs ? 0 : nowMs + Number(isSeries(schedule));
 }
 
 type SharedDue = (anchorMs: number, idHash: number) => number;
 
 /** The first due time of each job with this schedule: the same for all, unless an interval has an anchor or a job a delay of its own. */
-function sharedDue(shared: SharedSchedule, nowMs: number): SharedDue {
+function sharedDue(shared: SharedSchedule, nowMs: number): SharedDue | undefined {
+  if (shared.series !== undefined) return undefined;
   if (shared.kind === "every" && shared.afterEnd) return () => dueAfterEnd(shared, nowMs) ?? 0;
   if (shared.kind === "every") return (anchorMs) => new IntervalSchedule(shared.everyMs, anchorMs).nextAfter(nowMs) ?? 0;
   if (shared.kind === "any" && shared.jitterMs !== undefined) return (_, idHash) => firstDue(shared, nowMs, idHash);
@@ -274,6 +331,7 @@ function updateCommand(
   ref: JobRef,
   key: KeyUse | undefined,
   nowMs: number,
+  settled?: Uint8Array,
 ): Command {
   const spec = specAt(state, ref);
   if (!spec)
@@ -298,7 +356,8 @@ function updateCommand(
   // A schedule_time before the last one fired is for apply to refuse, after it has looked for the key (G1).
   const isInstant = merged.schedule.kind === "at";
   const fromMs = Math.max(nowMs, lastDueOfCopies(state, ref.job));
-  const nextDueMs = !reschedule ? 0 : isInstant ? firstDue(merged.schedule, nowMs) : dueAfter(state, ref, merged, fromMs);
+  const instantMs = (): number => firstDue(merged.schedule, nowMs, 0, eventsAtChange(state, ref.job, settled));
+  const nextDueMs = !reschedule ? 0 : isInstant ? instantMs() : dueAfter(state, ref, merged, fromMs, settled);
   return { kind: "update", key, ref, nextDueMs, reschedule, ...fields };
 }
 
@@ -309,15 +368,13 @@ export function redatedCommand(state: State, job: number, nextDueMs: number): Ex
 }
 
 /** The first due time strictly after now and after the last one fired (H13c); a one-shot that has fired has none. */
-export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, nowMs: number): number {
+export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, nowMs: number, settled?: Uint8Array): number {
   if (!spec) return 0;
   const lastMs = state.jobs.lastAtMs[ref.job] as number;
   const idHash = state.jobs.idHash[ref.job] as number;
-  if (spec.schedule.kind === "at") {
-    const dueMs = firstDue(spec.schedule, nowMs, idHash);
-    return dueMs > lastMs ? dueMs : 0;
-  }
-  return firstDue(withDays(state, spec.schedule), Math.max(nowMs, lastMs), idHash);
+  const afterMs = Math.max(nowMs, lastMs, settledUntilMs(state, ref.job, spec.schedule, nowMs));
+  const dueMs = firstDue(withDays(state, spec.schedule), afterMs, idHash, eventsAtChange(state, ref.job, settled));
+  return dueMs > lastMs ? dueMs : 0;
 }
 
 /**

@@ -79,6 +79,20 @@ export class DueJobs {
     return written;
   }
 
+  /** Records the due times that are too late to start. After a break, it also records those that the misfire policy drops (H62). */
+  expire(job: number, nowMs: number): void {
+    const { state, book } = this;
+    const { generation, revision, dueAtMs } = state.jobs;
+    const [shared, dueMs] = [state.classOf(job), dueAtMs[job] as number];
+    const { misfire, expiresMs = 0 } = shared.spec;
+    if (this.writer.isSkipped(job, dueMs)) return this.writer.skip(job, dueMs);
+    const servedMs = this.servedSinceMs(shared, job);
+    const runsNewest = misfire.policy.startsWith("fire_once") && servedMs <= nowMs && isMisfire(state, job, dueMs, servedMs, shared.spec);
+    const droppedMs = runsNewest && dueMs <= servedMs ? book.missed(job, dueMs, servedMs).beforeLastMs : 0;
+    const { count, lastMs } = book.missed(job, dueMs, Math.max(droppedMs, nowMs - expiresMs - 1));
+    this.writer.expired(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+  }
+
   /**
    * The job is full. Where it says so, its oldest execution is asked to stop, once, if a due time came since it started. Who waits
    * longer for a slot than for its next due time would never run else.

@@ -10,6 +10,8 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { selectsDeadLetters, type OperationFields, type Selection } from "../jobs/tables/operations.ts";
 import type { Change } from "../jobs/views.ts";
+import { mayHaveEvents, recordedEvents } from "../jobs/events.ts";
+import { withDays } from "./calendars.ts";
 import { firstDue } from "./schedulebook.ts";
 
 type OperationChange = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;
@@ -95,17 +97,17 @@ export class ResumedDue {
     const lastMs = jobs.lastAtMs[job] as number;
     const schedule = jobs.schedule[job] as number;
     const shared = schedule === 0 ? undefined : schedules.value(schedule);
-    if (shared?.kind !== "cron" || lastMs > this.nowMs) return this.alone(job, lastMs);
+    if (shared?.kind !== "cron" || lastMs > this.nowMs || mayHaveEvents(this.state, job)) return this.alone(job, lastMs);
     const known = this.known.get(schedule) ?? firstDue(shared, this.nowMs);
     this.known.set(schedule, known);
     return known;
   }
 
   private alone(job: number, lastMs: number): number {
-    if (this.state.jobs.has(job, jobFlags.follows)) return 0;
-    const { schedule } = settingsOf(definitionOf(this.state, job));
-    if (schedule.kind !== "at") return firstDue(schedule, Math.max(this.nowMs, lastMs), this.state.jobs.idHash[job]);
-    const dueMs = firstDue(schedule, this.nowMs);
+    const { state } = this;
+    if (state.jobs.has(job, jobFlags.follows)) return 0;
+    const schedule = withDays(state, settingsOf(definitionOf(state, job)).schedule);
+    const dueMs = firstDue(schedule, Math.max(this.nowMs, lastMs), state.jobs.idHash[job], recordedEvents(state, job));
     return dueMs > lastMs ? dueMs : 0;
   }
 }

@@ -54,6 +54,7 @@ import { fitnessLimits } from "../limits/fitness.ts";
 import type { Gates } from "./gates.ts";
 import { holdForNode, holdForQueue, holdForRoom } from "./holds.ts";
 import { DueJobs } from "./due-jobs.ts";
+import { LateRuns } from "./late-runs.ts";
 import { Withheld } from "./withheld.ts";
 
 export type { DueLists, Planned };
@@ -87,6 +88,7 @@ export class Planner {
   /** Whether the last plan used up its scans and planned nothing. Polling would bring back what it has parked (H46g). */
   private isParking = false;
   private readonly intake: Intake;
+  readonly lateRuns: LateRuns;
   /** Whether the lines lack some runs that could start. Until they have them, a fair queue can't tell whose turn it is (H36). */
   isReading = false;
   private nowMs = 0;
@@ -143,12 +145,14 @@ export class Planner {
     });
     this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
+    this.lateRuns = new LateRuns(state, (item) => due.isDue(item));
     this.intake = new Intake(due, (item) => this.take(item));
   }
 
   /** Returns how many lines were made for the item. */
   private take(item: number): number {
     const { linesMade } = this.lines.shares;
+    this.lateRuns.watch(item);
     if (this.isProposed(item)) this.order.readAgain(item);
     else this.lines.enter(item);
     return this.lines.shares.linesMade - linesMade;
@@ -178,12 +182,19 @@ export class Planner {
     this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
     this.claims.begin(nowMs);
     this.suspects.begin();
-    const left = this.deadlines.plan(nowMs, monotonicMs, most);
+    const left = this.deadlines.plan(nowMs, monotonicMs, most - this.lateRuns.plan(nowMs, most / 2, this.expire));
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     this.isReading ||= this.lines.isSplitting;
     if (this.taken.length >= STARTS_OF_DRAIN) this.drainedAtMs = monotonicMs;
     return this.finish();
   }
+
+  private readonly expire = (item: number): void => {
+    const { live } = this.state;
+    const slot = this.state.liveOfItem(item);
+    if (slot === 0) this.dueJobs.expire(item, this.nowMs);
+    else this.writer.expire(slot, live.sequence[slot] as number, live.attempt[slot] as number);
+  };
 
   waits(nowMs: number, onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
     return waitsIn(this.state, this.lines, nowMs, onNoNode, onSlotWait);
@@ -191,7 +202,7 @@ export class Planner {
 
   /** Whether a budget ended the last plan, so that the next may find more to do at once. */
   get isBehind(): boolean {
-    return this.isReading || this.isCutShort || this.gates.isBehind || this.withheld.isBehind;
+    return this.isReading || this.isCutShort || this.gates.isBehind || this.withheld.isBehind || this.lateRuns.nextAtMs <= this.nowMs;
   }
 
   /** Whether the plan starts every run that is due. With a key, a start that apply refuses must still keep its place (H29). */

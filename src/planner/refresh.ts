@@ -3,6 +3,7 @@
 // - A run that falls due during the scan is delayed but not lost. Its job is re-armed even if the due time hasn't changed.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
+import { mayHaveEvents } from "../jobs/events.ts";
 import type { State } from "../jobs/state.ts";
 import type { Refresh } from "../jobs/tables/calendars.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
@@ -41,6 +42,7 @@ export class CalendarRefresh {
       if (isOver()) return undefined;
       for (let left = JOBS_PER_SLICE; left > 0 && this.job !== 0; left--) {
         if (this.named[jobs.schedule[this.job] as number] === 1) this.add(this.job, refresh, nowMs);
+        if (mayHaveEvents(this.state, this.job)) left -= limits.rowsPerSeries;
         this.job = jobs.pool.nextUsed(this.job);
       }
     }

@@ -2,20 +2,25 @@
 // the next who asks. Cron and zones are evaluated here, on the leader, and nowhere in apply.
 // (B1) A due time in a row may be none of its schedule: it was computed with other zone data. It stands for the nearest one that the
 //      schedule has, of two that are as near for the earlier; so a time that moved by an hour fires once, not a second time an hour later.
+// (B3) A series is in its job's definition, which is read and compiled only when the job is due or changes (series.ts).
 // (B2) A job with jitter is due so much later than its schedule says. All that is kept is in the schedule's own time, which its jobs share.
 
-import { compileSchedule, countBetween, scheduleOfJob } from "../schedule/schedule.ts";
+import { compileSchedule, scheduleOfJob } from "../schedule/schedule.ts";
 import type { DueTimes } from "../schedule/schedule.ts";
 import { delayOf } from "../schedule/spread.ts";
-import { isTimed } from "../definition/spec.ts";
+import { isSeries, isTimed } from "../definition/spec.ts";
 import { withWindow } from "../definition/per-job.ts";
 import type { Window } from "../definition/per-job.ts";
-import type { ScheduleSpec, WhenSpec } from "../definition/spec.ts";
+import type { EventSpan, ScheduleSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { CalendarRow } from "../jobs/tables/calendars.ts";
 import { limits } from "../limits.ts";
 import { calendarFor, withDays } from "./calendars.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
+import { NEXT_RUN } from "../jobs/tables/skips.ts";
+import { isRecorded, isSeriesJob, mayHaveEvents } from "../jobs/events.ts";
+import { Series, ZONE_SHIFT_MAX_MS } from "../schedule/series.ts";
+import { seriesOf } from "./series.ts";
 import { afterEndRule } from "../jobs/apply/afterend.ts";
 
 /** Due times that were missed: how many, the last, and the last but one (0 if there is none). `more`: the bound was reached. */
@@ -41,15 +46,26 @@ type Compiled = {
   emptyToMs: number;
 };
 
-/** New zone data move local times by less. */
-const ZONE_SHIFT_MAX_MS = 6 * 3_600_000;
-
 export class ScheduleBook {
   private readonly state: State;
   private readonly compiled: (Compiled | undefined)[] = [];
 
+  /** By batch, how many of its series have their first due times (changes.ts). */
+  readonly prepared = new WeakMap<Uint8Array, number>();
+  /** Of the job that asked last. */
+  private last: { readonly job: number; readonly index: number; readonly series: Series } | undefined;
+
   constructor(state: State) {
     this.state = state;
+  }
+
+  /** Undefined for a job whose due times follow from its shared schedule alone (B3). */
+  series(job: number): Series | undefined {
+    const { state, last } = this;
+    if (state.jobs.schedule[job] === 0 || !mayHaveEvents(state, job) || afterEndRule(state, job) !== undefined) return undefined;
+    if (last?.job === job && last.index === state.appliedIndex) return last.series;
+    this.last = { job, index: state.appliedIndex, series: seriesOf(state, job) };
+    return this.last.series;
   }
 
   private of(job: number): Compiled | undefined {
@@ -90,6 +106,8 @@ export class ScheduleBook {
 
   /** The due time after `atMs`, itself a due time of this job; 0 for none. */
   next(job: number, atMs: number): number {
+    const series = this.series(job);
+    if (series !== undefined) return series.following(atMs);
     const compiled = this.of(job);
     if (!compiled) return 0;
     if (compiled.schedule === undefined) return atMs + compiled.everyMs;
@@ -99,7 +117,7 @@ export class ScheduleBook {
 
   /** What the schedule has in place of `dueMs`, a due time ahead that may not be its own (B1); `lastMs` was the one before, or 0. */
   standIn(job: number, dueMs: number, lastMs: number, nowMs: number): number {
-    const compiled = this.of(job);
+    const compiled = mayHaveEvents(this.state, job) ? undefined : this.of(job);
     if (compiled?.schedule === undefined) return dueMs;
     const delayMs = this.delay(job, compiled);
     return standInOf(compiled, compiled.schedule, dueMs - delayMs, later(lastMs, -delayMs), nowMs - delayMs) + delayMs;
@@ -107,6 +125,8 @@ export class ScheduleBook {
 
   /** The first due time after `afterMs`; `dueMs` is a later one of this job. */
   firstAfter(job: number, dueMs: number, afterMs: number): number {
+    const series = this.series(job);
+    if (series !== undefined) return series.firstFrom(afterMs + 1) || dueMs;
     const compiled = this.of(job);
     const afterEnd = afterEndRule(this.state, job);
     if (afterEnd !== undefined) return dueAfterEnd(afterEnd, afterMs) ?? dueMs;
@@ -118,6 +138,8 @@ export class ScheduleBook {
 
   /** The first due time after `afterMs` by the schedule as it is now; 0 for none. */
   first(job: number, afterMs: number): number {
+    const series = this.series(job);
+    if (series !== undefined) return series.firstFrom(afterMs + 1);
     const compiled = this.of(job);
     const delayMs = compiled === undefined ? 0 : this.delay(job, compiled);
     return later(compiled?.schedule?.nextAfter(afterMs - delayMs) ?? 0, delayMs);
@@ -126,13 +148,27 @@ export class ScheduleBook {
   /** As `between`, without the skipped ones at its end: the last one is the one that catches up. */
   missed(job: number, fromMs: number, toMs: number): MissedRange {
     const range = this.between(job, fromMs, toMs);
-    const { skips } = this.state;
-    const endsInSkip = skips.has(job) && range.count > 1 && !range.more && skips.of(job).some(({ atMs }) => atMs === range.lastMs);
+    const endsInSkip = this.state.skips.has(job) && range.count > 1 && !range.more && this.skipped(job).includes(range.lastMs);
     return endsInSkip ? this.missed(job, fromMs, range.beforeLastMs) : range;
+  }
+
+  /** The due times that the job's skips name. Those of a series name events. */
+  skipped(job: number): number[] {
+    const { skips, jobs } = this.state;
+    const dueMs = jobs.dueAtMs[job] as number;
+    const series = isSeriesJob(this.state, job) ? this.series(job) : undefined;
+    const dueOf = (atMs: number): number => {
+      if (series === undefined) return atMs;
+      if (atMs === series.eventOf(dueMs)) return dueMs;
+      return series.events.nextAfter(atMs - 1) === atMs && series.dueOf(atMs) > dueMs ? series.dueOf(atMs) : 0;
+    };
+    return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? dueMs : dueOf(atMs)));
   }
 
   /** Due times in [fromMs, toMs], of which fromMs is one; at most limits.missedPerRangeMax at a time. */
   between(job: number, fromMs: number, toMs: number): MissedRange {
+    const series = this.series(job);
+    if (series !== undefined) return missedCron(series, fromMs, toMs, series.following(fromMs));
     const compiled = this.of(job);
     if (!compiled) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
     if (compiled.schedule === undefined) return missedInterval(compiled.everyMs, fromMs, toMs);
@@ -205,20 +241,22 @@ function missedInterval(everyMs: number, fromMs: number, toMs: number): MissedRa
 
 function missedCron(schedule: DueTimes, fromMs: number, toMs: number, secondMs: number): MissedRange {
   if (secondMs === 0 || secondMs > toMs) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
-  const others = countBetween(schedule, secondMs, toMs, limits.missedPerRangeMax - 1);
-  const { lastMs } = others;
-  const count = others.count + 1;
-  const beforeLastMs = count > 2 ? countBetween(schedule, secondMs, lastMs - 1, limits.missedPerRangeMax).lastMs : fromMs;
-  const more = count >= limits.missedPerRangeMax && (schedule.nextAfter(lastMs) ?? Number.POSITIVE_INFINITY) <= toMs;
-  return { count, lastMs, beforeLastMs, more };
+  let [count, lastMs, beforeLastMs] = [1, fromMs, 0];
+  let nextMs = schedule.nextAfter(secondMs - 1) ?? Number.POSITIVE_INFINITY;
+  for (; nextMs <= toMs && count < limits.missedPerRangeMax; nextMs = schedule.nextAfter(nextMs) ?? Number.POSITIVE_INFINITY) {
+    [count, lastMs, beforeLastMs] = [count + 1, nextMs, lastMs];
+  }
+  return { count, lastMs, beforeLastMs, more: nextMs <= toMs };
 }
 
 /**
  * First due time of a definition, strictly after `afterMs` (a one-shot's only time, whenever it is, 1970 at the earliest); 0 for none, as
- * of what others make due. `idHash`: of the job's id.
+ * of what others make due. `idHash`: of the job's id. `recorded`: its events that must not run again.
  */
-export function firstDue(schedule: WhenSpec, afterMs: number, idHash = 0): number {
+export function firstDue(schedule: WhenSpec, afterMs: number, idHash = 0, recorded: readonly EventSpan[] = []): number {
   if (!isTimed(schedule)) return 0;
-  if (schedule.kind === "at") return Math.max(1, schedule.atMs);
+  if (schedule.kind === "at") return isRecorded(recorded, schedule.atMs) ? 0 : Math.max(1, schedule.atMs);
+  const hasEvents = isSeries(schedule) || (recorded.length > 0 && afterEndOf(schedule) === undefined);
+  if (hasEvents) return new Series(schedule, idHash, recorded).firstFrom(afterMs + 1);
   return scheduleOfJob(schedule, idHash).nextAfter(afterMs) ?? 0;
 }

@@ -1,16 +1,16 @@
 // Writes the plan items for skipped runs. A skipped due time gets its own record, needs no slot, and is never a catch-up run (H27).
 
+import { isSeriesJob } from "../jobs/events.ts";
 import { PlanWriter, planType } from "../jobs/items.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import type { State } from "../jobs/state.ts";
-import { NEXT_RUN } from "../jobs/tables/skips.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 
 type Span = Parameters<PlanWriter["range"]>;
 
-/** A PlanWriter that splits each range of due times wherever the job has a skipped run. */
+/** A PlanWriter that splits each range of due times wherever the job has a skipped run, and names the events of a series. */
 export class SkipAwareWriter extends PlanWriter {
   private readonly state: State;
   private readonly book: ScheduleBook;
@@ -21,24 +21,39 @@ export class SkipAwareWriter extends PlanWriter {
     this.book = book;
   }
 
-  override range(...span: Span): void {
-    for (const piece of this.pieces(span)) super.range(...piece);
+  /** Several events can be due at once, as when `before` has passed for them. Only the first runs, and the others are missed (H61). */
+  protected override fire(
+    type: number,
+    job: number,
+    generation: number,
+    revision: number,
+    dueMs: number,
+    nextMs: number,
+    to: number,
+  ): void {
+    const series = isSeriesJob(this.state, job) ? this.book.series(job) : undefined;
+    if (series === undefined) return super.fire(type, job, generation, revision, dueMs, nextMs, to);
+    const eventMs = series.eventOf(dueMs);
+    const others = series.between(eventMs, nextMs);
+    this.events(eventMs, eventMs);
+    super.fire(type, job, generation, revision, dueMs, others === undefined ? nextMs : dueMs + 1, to);
+    if (others === undefined) return;
+    this.events(others.fromMs, others.toMs);
+    super.span(planType.crowded, job, generation, revision, dueMs + 1, dueMs + 1, others.count, nextMs);
   }
 
-  override unsure(...span: Span): void {
-    for (const piece of this.pieces(span)) super.unsure(...piece);
-  }
-
-  override passed(...span: Span): void {
-    for (const piece of this.pieces(span)) super.passed(...piece);
-  }
-
-  override paused(...span: Span): void {
-    for (const piece of this.pieces(span)) super.paused(...piece);
+  protected override span(type: number, ...span: Span): void {
+    for (const [job, generation, revision, fromMs, toMs, count, nextMs] of this.pieces(span)) {
+      const series = isSeriesJob(this.state, job) ? this.book.series(job) : undefined;
+      const eventMs = series?.eventOf(fromMs) ?? 0;
+      const others = series?.between(eventMs, nextMs);
+      if (series !== undefined) this.events(eventMs, others?.toMs ?? eventMs);
+      super.span(type, job, generation, revision, fromMs, toMs, series === undefined ? count : 1 + (others?.count ?? 0), nextMs);
+    }
   }
 
   isSkipped(job: number, dueMs: number): boolean {
-    return this.state.skips.has(job) && this.instants(job).includes(dueMs);
+    return this.state.skips.has(job) && this.book.skipped(job).includes(dueMs);
   }
 
   skip(job: number, dueMs: number): void {
@@ -61,16 +76,11 @@ export class SkipAwareWriter extends PlanWriter {
     }
   }
 
-  private instants(job: number): number[] {
-    const { skips, jobs } = this.state;
-    return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? (jobs.dueAtMs[job] as number) : atMs));
-  }
-
   /** Splits a range at every skip. Even a skip that no longer matches a due time counts, since the state machine still honors it. */
   private pieces(span: Span): readonly Span[] {
     const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
     if (fromMs === toMs || !this.state.skips.has(job)) return [span];
-    const instants = this.instants(job);
+    const instants = this.book.skipped(job);
     const pieces: Span[] = [];
     for (let atMs = fromMs; atMs !== 0 && atMs <= toMs;) {
       const skipMs = Math.min(...instants.filter((each) => each >= atMs));

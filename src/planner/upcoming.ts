@@ -3,7 +3,7 @@
 
 import { formatInstant } from "../base/time.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { isTimed, type ScheduleSpec } from "../definition/spec.ts";
+import { isSeries, isTimed, type ScheduleSpec } from "../definition/spec.ts";
 import { CopyTimes, isPending } from "../jobs/apply/copyskips.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
 import { settingsOf } from "../jobs/definition.ts";
@@ -14,6 +14,7 @@ import { isUsedUp } from "../jobs/tables/runcounts.ts";
 import { NEXT_RUN, type SkipRow } from "../jobs/tables/skips.ts";
 import { scheduleOfJob } from "../schedule/schedule.ts";
 import { withDays } from "./calendars.ts";
+import { seriesOf } from "./series.ts";
 
 class Upcoming {
   readonly isAfterEnd: boolean;
@@ -120,13 +121,31 @@ class UpcomingOfParent extends Upcoming {
   }
 }
 
+/** The skips of a series name its events, so they outlast a change of `before`. */
+class UpcomingEvents extends Upcoming {
+  private readonly series = seriesOf(this.state, this.job);
+
+  override after(afterMs: number): number | undefined {
+    return isUsedUp(this.state, this.job) ? undefined : this.series.events.nextAfter(afterMs);
+  }
+
+  override nextRun(): number | undefined {
+    const { series } = this;
+    const skipped = new Set(this.state.skips.of(this.job).map(({ atMs }) => atMs));
+    let { dueMs } = this;
+    while (dueMs !== 0 && skipped.has(series.eventOf(dueMs))) dueMs = series.following(dueMs);
+    return dueMs === 0 ? undefined : dueMs;
+  }
+}
+
 function soonest(times: readonly number[], nowMs: number): number | undefined {
   const ahead = times.filter((atMs) => atMs > nowMs);
   return ahead.length === 0 ? undefined : Math.min(...ahead);
 }
 
 function upcomingOf(state: State, job: number, schedule: ScheduleSpec): Upcoming {
-  return state.everyNode.isParent(job) ? new UpcomingOfParent(state, job, schedule) : new Upcoming(state, job, schedule);
+  if (state.everyNode.isParent(job)) return new UpcomingOfParent(state, job, schedule);
+  return isSeries(schedule) ? new UpcomingEvents(state, job, schedule) : new Upcoming(state, job, schedule);
 }
 
 export function skipCommand(

@@ -23,7 +23,7 @@ const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "p
 /** Whether this is a one-off job that is running, or is between two attempts. */
 export function hasBegunOnce(job: Readonly<Record<string, unknown>>): boolean {
   const { status, detail, start_time: startedAt = null, schedule = null, depends_on: upstreams, alert } = job;
-  const isOneOff = schedule === null && upstreams === undefined && alert === undefined;
+  const isOneOff = (schedule === null || "at" in (schedule as object)) && upstreams === undefined && alert === undefined;
   return isOneOff && (status === "running" || (status === "queued" && (detail !== undefined || startedAt !== null)));
 }
 

@@ -9,7 +9,8 @@
 //  C3 Fixed expressions, repeated local times: only the first pass, only the second, or both, as `overlap` says.
 //
 // Invariants
-//  C4 An answer is strictly after the question, a whole second, and at most scheduleHorizonYears later; undefined means none.
+//  C4 An answer is strictly after the question, a whole second, and at most scheduleHorizonYears later, unless the local times
+//     have an end of their own; undefined means none.
 //  C5 The answer to one question also answers every later question before that answer, so that the many jobs that share a schedule
 //     and are due together cost one search. These two numbers are the only state.
 
@@ -29,7 +30,7 @@ const HORIZON_SECONDS = limits.scheduleHorizonYears * 366 * DAY_SECONDS;
 const FAR_SECONDS = 3 * DAY_SECONDS;
 
 /** Local times, as Matcher and Stride have them: the first one at or after a local second, or NEVER. */
-export type LocalTimes = { firstFrom(second: number): number };
+export type LocalTimes = { firstFrom(second: number): number; readonly hasOwnEnd?: true };
 
 export class CronSchedule implements DueTimes {
   private readonly matcher: LocalTimes;
@@ -73,7 +74,7 @@ export class CronSchedule implements DueTimes {
   /** The first due UTC second at or after `second`, or NEVER. Goes through the periods of the zone; in each, local time is linear. */
   private firstFrom(second: number): number {
     let from = Math.max(second, EARLIEST_SECOND);
-    const limit = Math.min(from + HORIZON_SECONDS, LATEST_SECOND);
+    const limit = this.matcher.hasOwnEnd ? LATEST_SECOND : Math.min(from + HORIZON_SECONDS, LATEST_SECOND);
     while (from <= limit) {
       const { start, until, offset, shiftAtStart, shiftAtEnd } = this.zone.periodAt(from);
       if (from === start && shiftAtStart > 0 && this.runsAtGapEnd) {
@@ -86,7 +87,8 @@ export class CronSchedule implements DueTimes {
       if (shiftAtEnd < 0 && this.overlap === "second") localEnd += shiftAtEnd;
       const match = this.matcher.firstFrom(local);
       if (match < localEnd) return match - offset <= limit ? match - offset : NEVER;
-      if (match === NEVER) return NEVER;
+      // A rule's last time may still come a second time.
+      if (match === NEVER && (shiftAtEnd >= 0 || until - from > -shiftAtEnd)) return NEVER;
       // Once no local time before `from` can come back, nothing is due until the clocks are near the match.
       from = until - from < FAR_SECONDS ? until : Math.max(until, match - FAR_SECONDS);
     }

@@ -11,6 +11,7 @@ import { PawlError } from "../base/errors.ts";
 import { parseDuration } from "../base/time.ts";
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
+import { AheadOfEvents } from "./before.ts";
 import { CronSchedule } from "./cron.ts";
 import { normalised, parseFields, refused } from "./expression.ts";
 import { sameTimes } from "./fields.ts";
@@ -23,6 +24,7 @@ import type { DueTimes } from "./next.ts";
 import type {
   AnySpec, CalendarUse, CronSpec, DaysSpec, EverySpec, GapPolicy, OverlapPolicy, RuleSpec, ScheduleSpec,
 } from "../definition/spec.ts";
+import { compileRrule } from "./rrule.ts";
 import { delayOf, filledIn, hasHash } from "./spread.ts";
 import { Stride } from "./stride.ts";
 import { Later, Together } from "./together.ts";
@@ -60,7 +62,8 @@ export function compileSchedule(spec: ScheduleSpec): DueTimes {
   if (spec.kind === "cron") return compiledOf.get(spec) ?? compileCron(spec);
   const afterEnd = afterEndOf(spec);
   if (afterEnd !== undefined) return { nextAfter: (afterMs) => dueAfterEnd(afterEnd, afterMs) };
-  if (spec.kind === "any") return compileAny(spec);
+  if (spec.kind === "any") return spec.before ? new AheadOfEvents(compileAny(spec), spec.before, timezoneOf(spec)) : compileAny(spec);
+  if (spec.kind === "rrule") return compileRrule(spec);
   if (spec.kind === "days") return compileDays(spec);
   if (spec.kind === "every") {
     requireInterval(spec.everyMs, "schedule.every");
@@ -70,6 +73,11 @@ export function compileSchedule(spec: ScheduleSpec): DueTimes {
   const atMs = spec.atMs;
   requireInstant(atMs, "schedule_time");
   return { nextAfter: (afterMs) => (atMs > afterMs ? atMs : undefined) };
+}
+
+/** The schedule's own times, without `before` and jitter. */
+export function eventsOf(spec: ScheduleSpec): DueTimes {
+  return compileSchedule(spec.kind === "any" ? { ...spec, before: undefined } : spec);
 }
 
 function compileAny({ of, startMs, endMs, calendar }: AnySpec): DueTimes {

@@ -4,8 +4,9 @@ import { DAY_MS } from "../base/duration.ts";
 import { clock, cronInWords, every, nameOf } from "./cronwords.ts";
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
+import { rruleInWords } from "./rrule.ts";
 import { fieldsOf, timezoneOf } from "./schedule.ts";
-import type { AnySpec, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
+import type { AnySpec, Before, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneText } from "./zone.ts";
 
 const UNITS = [
@@ -15,6 +16,7 @@ const UNITS = [
   ["minute", 60_000],
   ["second", 1000],
 ] as const;
+type Unit = (typeof UNITS)[number];
 
 /** Caches descriptions, because a job listing needs one for every job, and many jobs share an expression. */
 const cache = new Kept<string, string>(limits.expressionsKeptMax);
@@ -32,7 +34,7 @@ const ON_HOLIDAY = {
 
 /** For example, "At 09:00, Monday, Europe/Berlin; at 12:00, Saturday, Europe/Berlin; 5 times". */
 function unionInWords(spec: AnySpec): string {
-  const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;
+  const { of, startMs, endMs, jitterMs, runsMax, calendar, before } = spec;
   const zone = timezoneOf(spec);
   const [first = "", ...others] = of.map(ruleInWords);
   const parts = [first, ...others.map((text) => text.charAt(0).toLowerCase() + text.slice(1))];
@@ -41,7 +43,13 @@ function unionInWords(spec: AnySpec): string {
   if (endMs !== undefined) parts.push(`until ${localText(endMs, zone)}`);
   if (jitterMs !== undefined) parts.push(`always the same time later, ${durationText(jitterMs)} at most`);
   if (runsMax !== undefined) parts.push(runsMax === 1 ? "once" : `${runsMax} times`);
+  if (before !== undefined) parts.push(`runs ${beforeText(before)} before`);
   return parts.join("; ");
+}
+
+function beforeText({ days, ms }: Before): string {
+  const elapsed = ms === 0 ? "0 minutes" : durationText(ms, UNITS.slice(2));
+  return days === 0 ? elapsed : `${durationText(days * DAY_MS)}${ms === 0 ? "" : ` and ${elapsed}`}`;
 }
 
 function ruleInWords(spec: RuleSpec): string {
@@ -51,6 +59,8 @@ function ruleInWords(spec: RuleSpec): string {
     return spec.anchorMs === 0 ? every : `${every}, counted from ${localText(spec.anchorMs, "UTC")}`;
   }
   if (spec.kind === "days") return daysInWords(spec);
+  if (spec.kind === "rrule") return rruleInWords(spec);
+  if (spec.kind === "once") return `Once, ${localText(spec.atMs, spec.timezone)}`;
   const key = `${spec.days ?? ""} ${spec.timezone} ${spec.expression}`;
   const cached = cache.get(key);
   if (cached !== undefined) return cached;
@@ -74,11 +84,11 @@ function everyText(everyMs: number): string {
   return every(everyMs / unitMs, name);
 }
 
-function durationText(ms: number): string {
-  const [name, unitMs] = unitOf(ms);
+function durationText(ms: number, units: readonly Unit[] = UNITS): string {
+  const [name, unitMs] = unitOf(ms, units);
   return `${ms / unitMs} ${name}${ms === unitMs ? "" : "s"}`;
 }
 
-function unitOf(ms: number): (typeof UNITS)[number] {
-  return UNITS.find(([, unitMs]) => ms % unitMs === 0) ?? ["second", 1000];
+function unitOf(ms: number, units: readonly Unit[] = UNITS): Unit {
+  return units.find(([, unitMs]) => ms % unitMs === 0) ?? ["second", 1000];
 }

@@ -365,7 +365,7 @@ export class SimulatedCluster {
     ];
     if (!wheel.hasDue) return Math.min(...times);
     for (const queue of groups.rows) if (queue.opensAtMs() > nowMs) times.push(queue.opensAtMs());
-    if (this.leadership.keyOpensAtMs > nowMs) times.push(this.leadership.keyOpensAtMs);
+    times.push(...[this.leadership.keyOpensAtMs, this.leadership.nextExpiryMs].filter((atMs) => atMs > nowMs));
     return Math.min(...times, nowMs + this.rest());
   }
 

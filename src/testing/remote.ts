@@ -110,6 +110,7 @@ function remoteAttempt(type: string, context: RunContext): Partial<Record<keyof 
     job_id: context.jobId,
     execution_id: context.executionId,
     scheduled_at: formatInstant(context.scheduledAtMs),
+    ...(context.eventTimeMs !== undefined && { event_time: formatInstant(context.eventTimeMs) }),
     timeout_ms: context.timeoutMs,
     at_most_once: context.deliverOnce,
     last_attempt: context.lastAttempt,

@@ -132,6 +132,7 @@ export function pawlHeaders(context: RunContext): Record<string, string> {
   };
   if (upstream !== undefined) headers["pawl-upstream"] = upstreamHeader(upstream);
   if (checkpoint !== undefined) headers["pawl-checkpoint"] = checkpoint;
+  if (context.eventTimeMs !== undefined) headers["pawl-event-time"] = formatInstant(context.eventTimeMs);
   if (context.inputs !== undefined) Object.assign(headers, inputHeaders(context.inputs));
   headers["traceparent"] = context.traceparent ?? traceparent(executionId, token);
   return headers;

@@ -416,6 +416,7 @@ export class Runner {
       ...(details.codes === undefined ? {} : { codes: details.codes }),
       ...(details.waitsForTarget && { waitsForTarget: true }),
       ...(details.inputs === undefined ? {} : { inputs: details.inputs }),
+      ...(details.eventMs === undefined ? {} : { eventTimeMs: details.eventMs }),
       ...(details.upstream === undefined ? {} : { upstream: details.upstream }),
       ...(details.checkpoint === undefined ? {} : { checkpoint: details.checkpoint }),
       output: this.options.outputs.open(details.executionId, replayNumber(attempt, details.takeover?.adoptions ?? 0), details.keepOutputMs),

@@ -38,6 +38,8 @@ export type StartDetails = {
   readonly upstream?: readonly UpstreamRun[];
   /** What its trigger set, over the job's defaults. */
   readonly inputs?: InputValues;
+  /** Of a series: the time of its event. */
+  readonly eventMs?: number;
   /** Of an alert: what it tells. */
   readonly news?: News;
   /** Of an alert: the cluster's time at the start. The sender's own clock may be the very problem that it reports. */
@@ -134,7 +136,7 @@ export function withOpenSecrets(
 
 type HandlerFields = "steps" | "lastAttempt" | "continues" | "deliverOnce";
 type PodFields = "isPod" | "takeover" | "alternative";
-type RunFields = "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | "waitsForTarget";
+type RunFields = "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | "waitsForTarget" | "eventMs";
 type Besides = Pick<StartDetails, RunFields | HandlerFields | PodFields>;
 
 /** Undefined where there are none. With "json", the payload is the bytes of its JSON. */

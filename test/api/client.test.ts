@@ -62,7 +62,7 @@ test("every call reaches a real server and comes back", async () => {
   assert.deepEqual(await nodes.list(), []);
   assert.deepEqual(await schedules.preview([{ every: "PT1H", after: AT, count: 1 }, {}]), [
     { text: "Every hour", next: ["2026-12-01T10:00:00.000Z"] },
-    { error: { code: "invalid", detail: "schedule: needs exactly one of cron, every, at or any_of", field: "schedule" } },
+    { error: { code: "invalid", detail: "schedule: needs exactly one of cron, every, rrule, at or any_of", field: "schedule" } },
   ]);
   assert.deepEqual(await jobs.cancel("a", { running: "cancel" }), { status: "cancelled", job_id: "a" });
   assert.match((await client.request({ method: "GET", path: "/metrics" })).text, /pawl_jobs/);

@@ -121,7 +121,7 @@ test("a complete object replaces the job's current value (M1)", async () => {
     jitter: fc.constant(0.5),
   });
   const window = { start_at: "2026-01-01T00:00:00Z", end_at: "2027-01-01T00:00:00Z" };
-  const bounds = { ...window, jitter: "PT5M", max_executions: 5, calendar: { name: "de", on_holiday: "skip" as const } };
+  const bounds = { ...window, jitter: "PT5M", max_executions: 5, calendar: { name: "de", on_holiday: "skip" as const }, before: "PT1M" };
   const zoned = { timezone: "UTC", dst: { gap: "skip" as const, overlap: "both" as const } };
   const schedules = fc.constantFrom(
     { cron: "* * * * *", ...zoned, ...bounds },

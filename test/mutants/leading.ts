@@ -187,8 +187,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H7c", "the leader ends no attempt that a hung node holds", plannerPlanner, {
     file: "src/planner/planner.ts",
-    find: "const left = this.deadlines.plan(nowMs, monotonicMs, most);",
-    put: "const left = monotonicMs < 0 ? this.deadlines.plan(nowMs, monotonicMs, budget) : budget;",
+    find: "const left = this.deadlines.plan(",
+    put: "const left = monotonicMs >= 0 ? budget : this.deadlines.plan(",
   }),
   mutant("H7c", "deadlines don't restart after a failover", plannerPlanner, {
     file: "src/planner/deadlines.ts",
@@ -247,8 +247,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H13c", "a time that has fired is scheduled again", jobsTimelines, {
     file: "src/planner/changes.ts",
-    find: "return firstDue(withDays(state, spec.schedule), Math.max(nowMs, lastMs), idHash);",
-    put: "return firstDue(withDays(state, spec.schedule), nowMs, idHash);",
+    find: "const afterMs = Math.max(nowMs, lastMs, ",
+    put: "const afterMs = Math.max(nowMs, ",
   }),
   mutant("H9a", "a later run overtakes one that is being queued", "test/planner/burst.test.ts", {
     file: "src/planner/due-jobs.ts",

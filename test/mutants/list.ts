@@ -43,6 +43,7 @@ import { keyOrder } from "./key-order.ts";
 import { largeValues } from "./large-values.ts";
 import { stopping } from "./stopping.ts";
 import { overruns } from "./overruns.ts";
+import { series } from "./series.ts";
 import { upserts } from "./upserts.ts";
 import { results } from "./results.ts";
 import { newStarts } from "./startnew.ts";
@@ -103,6 +104,7 @@ export const mutants: readonly Mutant[] = [
   ...reasons,
   ...revisions,
   ...upserts,
+  ...series,
   ...hooks,
   ...lifeCycle,
   ...newStarts, ...fitness,

@@ -49,10 +49,10 @@ export const oneRun: readonly Mutant[] = [
     file: interval, find: "(jobs.dueAtMs[job] as number) > clockMs", put: "clockMs > 0",
   }),
   mutant("H27f", "a redrive runs with the defaults", inputs, {
-    file: "src/jobs/apply/applyfailures.ts", find: ", ...(inputs && { inputs }) }", put: " }",
+    file: "src/jobs/apply/applyfailures.ts", find: "...(inputs && { inputs }), ", put: "",
   }),
   mutant("H27f", "a dead letter forgets its inputs", inputs, {
-    file: "src/jobs/apply/outcomes.ts", find: ", ...(inputs && { inputs }) }", put: " }",
+    file: "src/jobs/apply/outcomes.ts", find: "...(inputs && { inputs }), ", put: "",
   }),
   mutant("H27f", "a trigger may name any input", inputs, {
     file: "src/jobs/apply/applyonerun.ts", find: "!Object.hasOwn(declared, name)", put: "!(name in declared)",

@@ -67,6 +67,8 @@ export const timelines: readonly string[] = [
   ...lettered("H58", "f"),
   ...lettered("H59", "i"),
   ...lettered("H60", "c"),
+  ...lettered("H61", "g"),
+  ...lettered("H62", "d"),
   ...lettered("H53", "f"),
 ];
 

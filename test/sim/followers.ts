@@ -155,7 +155,7 @@ export class Followers {
     // Cancelling an extra run's redrive leaves the dead letter of any other run alone.
     const { isExtra, redriveOf } = (how === "cancelled" && extrasOf(this.state, sequence)) || {};
     if (isExtra && this.newest.get(jobId)?.sequence !== redriveOf) return;
-    if (sequence !== 0 || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
+    if ((sequence !== 0 && how !== "missed") || isFailure) this.newest.set(jobId, { ordinal, how, sequence });
     // A skipped or missed run also consumes the upstream runs that made it due.
     else if (follower !== undefined) follower.usedUpTo = ordinal;
     if (isFailure && this.isWatched && jobId !== ALERT && !isDeleted) this.failed++;

@@ -32,6 +32,7 @@
 //   I31                  upserts.ts: the last set of a job is followed by a run with its payload
 //   I47                  fairness.ts: in a fair queue, no key starts twice while another waits
 //   I85                  key-order.ts: one-off jobs with one concurrency key start in order
+//   I150                 series.ts: each event of a series has one record, and no attempt starts after its run has expired
 //   I90                  call-copies.ts: no copy of a call takes effect after a later one
 //   I50 to I52           hooks.ts: every marked run gets its hook, before any new run; an unfinished job is kept
 //   I32                  turns.ts: a job that starts in the entry that creates it overtakes nothing
@@ -99,6 +100,7 @@ import { OneRun } from "./onerun.ts";
 import type { EveryNode } from "./everynode.ts";
 import type { Conversions } from "./conversions.ts";
 import type { Hooks } from "./hooks.ts";
+import type { SeriesLedger } from "./series.ts";
 import type { Upserts } from "./upserts.ts";
 import type { CallCopies } from "./call-copies.ts";
 import type { SimBackups } from "./backups.ts";
@@ -149,6 +151,7 @@ export class Judge {
   everyNode: EveryNode | undefined;
   conversions: Conversions | undefined;
   upserts: Upserts | undefined;
+  series: SeriesLedger | undefined;
   callCopies: CallCopies | undefined;
   hooks: Hooks | undefined;
   families: Families | undefined;
@@ -360,6 +363,7 @@ export class Judge {
     this.everyNode?.entry();
     this.conversions?.entry();
     this.upserts?.entry(entry.data, reference.replies, events);
+    this.series?.entry(entry.data, reference.replies, events, recordOf);
     this.callCopies?.entry(entry.data, reference.replies);
     this.hooks?.entry(events, recordOf);
     this.steps?.ledger.entry(entry.data, reference.replies, events);

@@ -7,6 +7,7 @@ import { specOf } from "../../src/jobs/definition.ts";
 import type { Definition } from "../../src/jobs/definition.ts";
 import { findDefinition } from "../../src/jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
+import { findJob } from "../../src/jobs/tables/job-ids.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
@@ -23,6 +24,8 @@ import { wholeDefinition } from "../../src/jobs/views/bodies.ts";
 import { hasNoNode } from "../../src/jobs/breaks.ts";
 
 export class Violation extends Error {}
+
+const OWN_ACCOUNTS = ["converted", "upserted", "hooked", "flow", "series"];
 
 export function demand(condition: boolean, rule: string, text: string): void {
   if (!condition) throw new Violation(`${rule}: ${text}`);
@@ -145,7 +148,7 @@ export class Oracle {
   event(event: StoredEvent, record: () => HistoryRow, isTrigger: (sequence: number) => boolean): void {
     const key = `${event.job}:${event.generation}`;
     if (event.type !== "job.submitted" && event.job !== 0 && this.isFree(key, event)) {
-      if (event.type === "execution.missed" || event.type === "execution.skipped") record();
+      if ((event.type === "execution.missed" && event.sequence === 0) || event.type === "execution.skipped") record();
       return;
     }
     switch (event.type) {
@@ -166,7 +169,7 @@ export class Oracle {
         return;
       case "execution.missed":
       case "execution.skipped":
-        return this.unrun(key, event, record());
+        return event.sequence === 0 ? this.unrun(key, event, record()) : undefined;
     }
   }
 
@@ -200,14 +203,16 @@ export class Oracle {
     const isHere = generation === undefined || (jobs.pool.has(job) && jobs.generation[job] === generation);
     const id = isHere ? "" : (departed.get(job, generation) ?? "");
     const ended = isHere ? undefined : findEnded(this.state, id);
-    const definition = ended ? wholeDefinition(this.state, ended) : findDefinition(this.state, job, jobs.revision[job] as number);
+    // A later set in the same entry may have brought it back under another number.
+    const row = isHere || ended ? job : findJob(this.state, id) || job;
+    const definition = ended ? wholeDefinition(this.state, ended) : findDefinition(this.state, row, jobs.revision[row] as number);
     demand(definition !== undefined, "H12", `job ${job} has no definition`);
     const spec = specOf(definition as Definition);
     const schedule = spec.schedule as ScheduleSpec;
     const { jobId: ownId, uid } = definition as Definition;
     // Jobs that are converted, set or restarted get runs at other times, and have accounts of their own (conversions.ts, upserts.ts,
-    // workflows.ts).
-    const hasNoOwnRuns = isParentView({ jobId: ownId, spec }) || ["converted", "upserted", "hooked", "flow"].includes(spec.namespace);
+    // workflows.ts, series.ts).
+    const hasNoOwnRuns = isParentView({ jobId: ownId, spec }) || OWN_ACCOUNTS.includes(spec.namespace);
     const isUntimed = !isTimed(spec.schedule) || afterEndOf(spec.schedule) !== undefined || hasNoOwnRuns;
     // Operations on many jobs write no definitions.
     const paused = isHere ? jobs.has(job, jobFlags.paused) : spec.paused;

@@ -35,6 +35,7 @@ import { EveryNode } from "./everynode.ts";
 import { CallCopies } from "./call-copies.ts";
 import { Conversions } from "./conversions.ts";
 import { Hooks } from "./hooks.ts";
+import { SeriesLedger } from "./series.ts";
 import { Upserts } from "./upserts.ts";
 import { Actions } from "./actions.ts";
 import { Families } from "./families.ts";
@@ -77,6 +78,8 @@ export type RunOptions = {
   readonly conversions?: boolean;
   /** Jobs that are set with `if_exists` (upserts.ts). */
   readonly upserts?: boolean;
+  /** Recurrence rules, `before` and `expires`, and edits to them (series.ts). */
+  readonly series?: boolean;
   /** Calls that are sent more than once (call-copies.ts). */
   readonly callCopies?: boolean;
   /** Jobs whose attached workers declare different hooks (hooks.ts). */
@@ -175,6 +178,7 @@ export class Simulation implements Field {
     }
     if (options.actions) this.judge.actions = new Actions(this.judge.reference.state);
     if (options.upserts) this.judge.upserts = new Upserts(this.judge.reference.state);
+    if (options.series) this.judge.series = new SeriesLedger(this.judge.reference.state);
     if (options.hooks) this.judge.hooks = new Hooks(this.judge.reference.state);
     if (options.largeValues) this.judge.largeValues = new LargeValues(this, options.declaresOnce);
     if (options.overruns) this.judge.overruns = new Overruns(this);
@@ -417,6 +421,7 @@ export class Simulation implements Field {
     this.judge.actions?.begin(world, this.nodes, () => !this.storming);
     const { everyNode, conversions, upserts, steps, pods, backups } = this.judge;
     for (const each of [everyNode, conversions, upserts, steps, pods, backups]) each?.begin(world, this.nodes, () => !this.storming);
+    this.judge.series?.begin(world, this.nodes, () => !this.storming);
     this.judge.callCopies?.begin(world, this.nodes, () => !this.storming);
     this.judge.families?.begin(world, this.nodes, () => !this.storming);
     this.judge.workflows?.begin(world, this.nodes, () => !this.storming);

@@ -115,8 +115,8 @@ export const examples: readonly Example[] = [
     "test/a.ts": `const a = {${body(99)}\n}`,
   }),
 
-  example(shortFiles, 1, { "src/raft/a.ts": "a;\n".repeat(501) }),
-  example(shortFiles, 0, { "src/raft/a.ts": `// A header.\n\nimport {\n  b,\n} from "./b.ts";\n\n${"a;\n".repeat(500)}` }),
+  example(shortFiles, 1, { "src/raft/a.ts": "a;\n".repeat(601) }),
+  example(shortFiles, 0, { "src/raft/a.ts": `// A header.\n\nimport {\n  b,\n} from "./b.ts";\n\n${"a;\n".repeat(600)}` }),
 
   example(shortFunctions, 1, { "src/dashboard/a.tsx": `export function A() {\n${"  <p>it's</p>;\n".repeat(69)}}\n` }),
   example(shortFunctions, 0, { "src/dashboard/a.tsx": `export function A() {\n${"  <p>it's</p>;\n".repeat(68)}}\n` }),

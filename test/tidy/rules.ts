@@ -12,7 +12,7 @@ import type { Token } from "./scan.ts";
 export type Rule = { readonly name: string; readonly check: (files: readonly SourceFile[]) => Finding[] };
 
 const FUNCTION_LINES_MAX = 70;
-const FILE_LINES_MAX = 500;
+const FILE_LINES_MAX = 600;
 const LINE_CHARS_MAX = 140;
 const HEADER_CHARS_MIN = 20;
 

@@ -4,7 +4,7 @@ import { PawlError } from "../../base/errors.ts";
 import type { RuleSpec } from "../../definition/spec.ts";
 import type { ScheduleBody } from "../schemas.ts";
 
-const NEED_FIXED_TIMES = ["anchor", "timezone", "dst", "jitter", "calendar"] as const;
+const NEED_FIXED_TIMES = ["anchor", "timezone", "dst", "jitter", "calendar", "before"] as const;
 
 export const afterEndNote = "these are the earliest times: each run delays the next one by as long as it takes";
 

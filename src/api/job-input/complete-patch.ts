@@ -17,7 +17,7 @@ export function isCompletePatch({ schedule, overlap, ...change }: JobChangeBody)
 }
 
 function isCompleteSchedule({ at, cron, every, ...rest }: SchedulePart): boolean {
-  if (at) return true;
+  if (at) return "before" in rest && !rest.before;
   if (!boundNames.every((name) => name in rest)) return false;
   if (rest.any_of) return true;
   if (every && !("anchor" in rest)) return false;

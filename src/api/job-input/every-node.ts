@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import type { BootSpec, WhenSpec } from "../../definition/spec.ts";
+import { isSeries, type BootSpec, type WhenSpec } from "../../definition/spec.ts";
 import type { JobView } from "../../jobs/views.ts";
 import type { ScheduleBody } from "../schemas.ts";
 
@@ -23,6 +23,7 @@ export function everyNodeOf(when: WhenSpec | undefined, requested: boolean | nul
   }
   if ((isRequested ?? current) !== true) return isRequested;
   if (when?.kind === "after") throw refusal("a job that runs after other jobs can't run on every node");
+  if (when !== undefined && isSeries(when)) throw refusal("a job with rrule or before can't run on every node");
   if (when?.kind === "alert") throw refusal("an alert is sent once, so it can't run on every node");
   return isRequested;
 }

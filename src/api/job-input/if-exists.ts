@@ -10,6 +10,7 @@ import type { ChangeOrigin } from "../../jobs/views.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import type { Backend, BulkReply } from "../backend.ts";
 import { jobSpecOf, type Known } from "../parse.ts";
+import { checkEventsLeft } from "./schedule.ts";
 import type { CreateQuery, NewJobBody } from "../schemas.ts";
 import { receiptText } from "../../jobs/results.ts";
 import { CLOCK_HEADER, parseClockHeader } from "../../base/clock-header.ts";
@@ -43,21 +44,22 @@ export function restartOf(restart = false, keepsSignals = restart): { readonly r
  * `declare_type`, the job may have a type that no worker has offered yet.
  */
 export function specInMode(body: NewJobBody, mode: CreateMode | undefined, known: Known, nowMs: number, jobId: string): JobSpec {
-  if (mode === undefined) return jobSpecOf(body, known, nowMs, jobId);
   // Declaring a built-in type would bypass the validation of its payload.
-  const types = mode.declaresType && !BUILT_IN_TYPES.has(body.job_type) ? declaring(known, body.job_type) : known;
-  const spec = jobSpecOf(body, types, nowMs, jobId, { kind: "at", atMs: Math.trunc(nowMs) });
-  if (mode.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
+  const types = mode?.declaresType && !BUILT_IN_TYPES.has(body.job_type) ? declaring(known, body.job_type) : known;
+  const spec = jobSpecOf(body, types, nowMs, jobId, mode && { kind: "at", atMs: Math.trunc(nowMs) });
+  if (mode?.ifExists !== "replace") checkEventsLeft(spec.schedule, nowMs);
+  if (mode?.atLatestMs !== undefined && spec.schedule.kind !== "at") throw invalid("at_latest", "applies only to a one-off job");
   return spec;
 }
 
 /** Tells whether a job names an instant. Two delays can end in the same millisecond by chance, and the second must still run (H28m). */
-export type FixedTimes = (body: Pick<NewJobBody, "schedule_time">, line?: number) => boolean;
+export type FixedTimes = (body: Pick<NewJobBody, "schedule_time" | "schedule">, line?: number) => boolean;
 
 export function fixedTimes(mode: CreateMode | undefined, header: (name: string) => string | undefined): FixedTimes {
   const reading = parseClockHeader(header(CLOCK_HEADER));
   const isDelay = (line: number): boolean => reading !== undefined && (reading.lines === undefined || reading.lines[line] === "1");
-  return (body, line = 0) => mode?.ifExists === "replace" && typeof body.schedule_time === "string" && !isDelay(line);
+  return ({ schedule_time: time, schedule }, line = 0) =>
+    mode?.ifExists === "replace" && (schedule?.at !== undefined || (typeof time === "string" && !isDelay(line)));
 }
 
 /** Accepts these types too, as `declare_type` does. */

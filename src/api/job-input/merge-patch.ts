@@ -5,6 +5,7 @@
 // - Labels and payload have user-defined keys, so they are replaced rather than merged.
 
 import { parseDuration } from "../../base/time.ts";
+import { startsInZone } from "../../schedule/rrule-lines.ts";
 import { hasZone } from "../../schedule/schedule.ts";
 import { groupNames, type FieldValues, type GroupFields, type ShownFields } from "../../definition/table.ts";
 import type { AlertBody, JobChangeBody, ScheduleBody } from "../schemas.ts";
@@ -12,11 +13,14 @@ import type { AlertBody, JobChangeBody, ScheduleBody } from "../schemas.ts";
 /** The mergeable fields of a job, as GET returns them. */
 export type Mergeable = Pick<ShownFields, keyof GroupFields> & {
   readonly schedule: ScheduleBody | null;
+  readonly schedule_time?: string | null | undefined;
   readonly alert?: AlertBody | undefined;
 };
 
+type MergedName = Exclude<keyof Mergeable, "schedule_time">;
+
 /** An update whose nested objects are already merged with the current job. */
-export type WholeChange = Omit<JobChangeBody, keyof Mergeable> &
+export type WholeChange = Omit<JobChangeBody, MergedName> &
   GroupFields & { readonly schedule?: ScheduleBody | undefined; readonly alert?: AlertBody | null | undefined };
 
 export type SchedulePart = NonNullable<JobChangeBody["schedule"]>;
@@ -41,14 +45,15 @@ function withoutNulls(part: object): object {
 }
 
 /** Merges each nested object in the update with the job's current value. Keeps nulls, because they mark the fields to reset. */
-export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Partial<Mergeable>): typeof change {
+export function completed(change: Pick<JobChangeBody, MergedName>, job: Partial<Mergeable>): typeof change {
   const { schedule, retry: retryPart, alert: alertPart } = change;
+  const current = job.schedule ?? (schedule?.before && job.schedule_time ? { at: job.schedule_time } : {});
   const groups = groupNames.flatMap((name) => {
     const part = (change as FieldValues)[name];
     return part === undefined ? [] : [[name, part && { ...((job as FieldValues)[name] as object), ...part }]];
   });
   return {
-    ...(schedule === undefined ? {} : { schedule: schedule && mergeSchedule(schedule, job.schedule ?? {}) }),
+    ...(schedule === undefined ? {} : { schedule: schedule && mergeSchedule(schedule, current) }),
     ...Object.fromEntries(groups),
     ...(retryPart ? { retry: mergeRetry(retryPart, job.retry ?? {}) } : {}),
     ...(alertPart === undefined ? {} : { alert: alertPart && mergeAlert(alertPart, job.alert) }),
@@ -56,16 +61,19 @@ export function completed(change: Pick<JobChangeBody, keyof Mergeable>, job: Par
 }
 
 /** Options shared by every kind of recurring schedule. */
-export const boundNames = ["start_at", "end_at", "jitter", "max_executions", "calendar"] as const;
+export const boundNames = ["start_at", "end_at", "jitter", "max_executions", "calendar", "before"] as const;
+export const kindNames = ["cron", "every", "rrule", "at", "any_of"] as const;
 
 function mergeSchedule(part: SchedulePart, current: ScheduleBody): SchedulePart {
-  const kind = (["cron", "every", "at", "any_of"] as const).find((name) => part[name]);
-  if (kind === "at" || part.when || part.at_boot) return part;
+  const kind = kindNames.find((name) => part[name]);
+  // A one-off job has a schedule only if it has `before`.
+  if (kind === "at") return { ...(current.at !== undefined && current), ...(current.before && { before: current.before }), ...part };
+  if (part.when || part.at_boot) return part;
   if (kind !== undefined && !(kind in current)) {
     return { ...Object.fromEntries(boundNames.filter((name) => name in current).map((name) => [name, current[name]])), ...part };
   }
-  // If the cron expression includes a time zone, clear the job's own time zone.
-  const zone = part.cron && hasZone(part.cron) ? { timezone: null } : {};
+  // If the cron expression or the rule includes a time zone, clear the job's own time zone.
+  const zone = (part.cron && hasZone(part.cron)) || (part.rrule && startsInZone(part.rrule)) ? { timezone: null } : {};
   // When switching to after_end, clear the anchor that is left over from the fixed interval.
   const anchor = part.after_end === true && "anchor" in current ? { anchor: null } : {};
   return { ...current, ...zone, ...anchor, ...part, ...(part.dst ? { dst: { ...current.dst, ...part.dst } } : {}) };

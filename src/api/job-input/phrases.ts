@@ -5,7 +5,7 @@ import { readPhrase, type PhraseContext } from "../../schedule/phrase.ts";
 import type { SchedulePart } from "./merge-patch.ts";
 import type { ScheduleBody } from "../schemas.ts";
 
-const REPLACED = ["cron", "every", "at", "any_of", "anchor"] as const;
+const REPLACED = ["cron", "every", "rrule", "at", "any_of", "anchor"] as const;
 
 export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "timezone">): ScheduleBody {
   if (body.when === undefined) return body;

@@ -5,11 +5,13 @@ import { DAY_MS } from "../../base/duration.ts";
 import { hashText } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration, parseInstant, parseLocalTime } from "../../base/time.ts";
-import type { AnySpec, RuleSpec, ScheduleSpec } from "../../definition/spec.ts";
+import { isSeries, setAsOf, type AnySpec, type RuleSpec, type ScheduleSpec, type WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
-import { compileSchedule, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
-import { localOf, localText, instantOfLocal } from "../../schedule/zone.ts";
-import { boundNames } from "./merge-patch.ts";
+import { parseRrule } from "../../schedule/rrule.ts";
+import { compileSchedule, eventsOf, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
+import { localOf, localText, instantOfLocal, zoneOf } from "../../schedule/zone.ts";
+import { checkEventsAhead, formatBefore, parseBefore } from "./before.ts";
+import { boundNames, kindNames } from "./merge-patch.ts";
 import { withoutPhrase } from "./phrases.ts";
 import type { RuleBody, ScheduleBody } from "../schemas.ts";
 import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
@@ -17,20 +19,35 @@ import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
 /** Parses a schedule. Pass `jobId` if it belongs to a job. Errors are "invalid" or "unprocessable", and name the bad field. */
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
   const body = withoutPhrase(given, { nowMs });
-  const kinds = (["cron", "every", "at", "any_of"] as const).filter((name) => body[name] !== undefined);
-  if (kinds.length !== 1) throw fieldError("schedule", "needs exactly one of cron, every, at or any_of");
+  const kinds = kindNames.filter((name) => body[name] !== undefined);
+  if (kinds.length !== 1) throw fieldError("schedule", "needs exactly one of cron, every, rrule, at or any_of");
   checkAfterEnd(body);
-  const idHash = jobId === undefined ? undefined : hashText(jobId);
-  if (body.at !== undefined) return parseOnce(body, body.at);
-  const { any_of: several } = body;
-  const of = several === undefined ? [withAfterEnd(parseRule(withAnchor(body, body), idHash), body)] : parseAnyOf(body, several, idHash);
-  const spec = withBounds(of, body);
-  const schedule = compileSchedule(spec);
-  if (spec.kind === "any") checkWindow(spec, schedule.nextAfter((spec.startMs ?? 0) - 1));
+  if (body.as_of !== undefined && (body.rrule ?? body.before) === undefined) throw fieldError("schedule.as_of", "needs rrule or before");
+  if (body.at !== undefined && body.before === undefined) return { kind: "at", atMs: onceAtMs(body, body.at) };
+  const spec = withBounds(rulesOf(body, jobId === undefined ? undefined : hashText(jobId)), body);
+  const events = eventsOf(spec);
+  if (spec.kind === "any" && body.rrule === undefined) checkWindow(spec, events.nextAfter((spec.startMs ?? 0) - 1));
   return spec;
 }
 
+function rulesOf(body: ScheduleBody, idHash: number | undefined): readonly RuleSpec[] {
+  const { at, rrule, any_of: several, timezone, dst } = body;
+  if (at !== undefined) return [{ kind: "once", atMs: onceAtMs(body, at), timezone: timezone ?? "UTC" }];
+  if (several !== undefined) return parseAnyOf(body, several, idHash);
+  if (rrule === undefined) return [withAfterEnd(parseRule(withAnchor(body, body), idHash), body)];
+  if (body.anchor !== undefined) throw fieldError("schedule.anchor", "only applies to an interval");
+  return [parseRrule(rrule, timezone, dst?.gap ?? "run_at_gap_end", dst?.overlap ?? "first")];
+}
+
+/** A series may end when it is set or updated, or else its old version would go on. Only a new job needs a future. */
+export function checkEventsLeft(spec: WhenSpec, nowMs: number): void {
+  if (!isSeries(spec) || eventsOf(spec).nextAfter(setAsOf(spec.asOfMs, nowMs) - 1) !== undefined) return;
+  const [field, why] = spec.of[0].kind === "once" ? ["schedule.at", "the event has passed"] : ["schedule", "no occurrence is left"];
+  throw fieldError(field, `${why}, so the job would never run`, "unprocessable");
+}
+
 export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): void {
+  if (isSeries(spec)) return checkEventsAhead(spec, nowMs);
   if (spec.kind === "at" || scheduleOfJob(spec, hashText(jobId)).nextAfter(nowMs) !== undefined) return;
   const endMs = spec.kind === "any" ? spec.endMs : undefined;
   if (endMs === undefined) throw fieldError("schedule", "this schedule has no future runs", "unprocessable");
@@ -38,13 +55,14 @@ export function checkFuture(spec: ScheduleSpec, jobId: string, nowMs: number): v
   throw fieldError("schedule.end_at", ended, "unprocessable");
 }
 
-function parseOnce(body: ScheduleBody, at: string): ScheduleSpec {
+function onceAtMs(body: ScheduleBody, at: string): number {
   const names = ["dst", "anchor", ...boundNames] as const;
-  const first = names.find((name) => body[name] !== undefined);
+  const first = names.find((name) => name !== "before" && body[name] !== undefined);
   if (first === "anchor") throw fieldError("schedule.anchor", "only applies to an interval");
   if (first === "dst") throw fieldError("schedule.dst", "only applies to a schedule that repeats at a local time");
   if (first !== undefined) throw fieldError(`schedule.${first}`, "doesn't apply to a one-off job; set the time itself", "unprocessable");
-  return { kind: "at", atMs: instantInZone(at, "schedule.at", body.timezone) };
+  if (body.timezone !== undefined && body.before !== undefined) zoneOf(body.timezone);
+  return instantInZone(at, "schedule.at", body.timezone);
 }
 
 function parseAnyOf(body: ScheduleBody, rules: readonly RuleBody[], idHash: number | undefined): RuleSpec[] {
@@ -106,9 +124,11 @@ function parseRule({ cron, every = "", timezone, dst, anchor }: RuleBody, idHash
 
 /** Wraps the rules with their shared options. A single rule without options is returned unwrapped. */
 function withBounds(of: readonly RuleSpec[], body: ScheduleBody): ScheduleSpec {
-  const { start_at: start, end_at: end, jitter, max_executions: runsMax, calendar, timezone } = body;
+  const { start_at: start, end_at: end, jitter, max_executions: runsMax, calendar, before, as_of: asOf } = body;
   const [first] = of;
-  if (of.length === 1 && first !== undefined && boundNames.every((name) => body[name] === undefined)) return first;
+  const timezone = first?.kind === "rrule" ? first.timezone : body.timezone;
+  if (of.length === 1 && first !== undefined && first.kind !== "rrule" && boundNames.every((name) => body[name] === undefined))
+    return first;
   return {
     kind: "any",
     of,
@@ -117,6 +137,8 @@ function withBounds(of: readonly RuleSpec[], body: ScheduleBody): ScheduleSpec {
     ...(jitter === undefined ? {} : { jitterMs: parseJitter(jitter) }),
     ...(runsMax === undefined ? {} : { runsMax }),
     ...(calendar === undefined ? {} : { calendar: { name: calendar.name, onHoliday: calendar.on_holiday ?? "skip" } }),
+    ...(before === undefined ? {} : { before: parseBefore(before) }),
+    ...(asOf === undefined ? {} : { asOfMs: Math.max(1, parseInstant(asOf, "schedule.as_of")) }),
   };
 }
 
@@ -137,14 +159,14 @@ function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   if (startMs !== undefined && endMs < startMs) {
     throw fieldError("schedule.end_at", `the schedule ends at ${to}, before it starts at ${from}; set a later end`, "unprocessable");
   }
-  const nextMs = compileSchedule({ ...spec, endMs: undefined }).nextAfter(endMs);
+  const nextMs = eventsOf({ ...spec, endMs: undefined }).nextAfter(endMs);
   const next = nextMs === undefined ? "" : `; the first run after that would be ${localText(nextMs, zone)}`;
   throw fieldError("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
 }
 
 export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): ScheduleBody {
   if (spec.kind !== "any") return presentRule(spec);
-  const { of, startMs, endMs, jitterMs, runsMax, calendar } = spec;
+  const { of, startMs, endMs, jitterMs, runsMax, calendar, before } = spec;
   const [first] = of;
   return {
     ...(of.length === 1 && first !== undefined ? presentRule(first) : { any_of: of.map(presentRule) }),
@@ -153,14 +175,17 @@ export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): Sched
     ...(jitterMs === undefined ? {} : { jitter: formatDuration(jitterMs) }),
     ...(runsMax === undefined ? {} : { max_executions: runsMax }),
     ...(calendar === undefined ? {} : { calendar: { name: calendar.name, on_holiday: calendar.onHoliday } }),
+    ...(before === undefined ? {} : { before: formatBefore(before) }),
   };
 }
 
-function presentRule(rule: RuleSpec): RuleBody & Pick<ScheduleBody, "after_end"> {
+function presentRule(rule: RuleSpec): RuleBody & Pick<ScheduleBody, "after_end" | "rrule" | "at"> {
   if (rule.kind === "every" && rule.afterEnd) return { every: formatDuration(rule.everyMs), after_end: true };
   if (rule.kind === "every") return { every: formatDuration(rule.everyMs), anchor: formatInstant(rule.anchorMs) };
+  if (rule.kind === "once") return { at: formatInstant(rule.atMs), timezone: rule.timezone };
   const { timezone, gap, overlap } = rule;
   const zoned = { timezone, dst: { gap, overlap } };
+  if (rule.kind === "rrule") return { rrule: rule.lines, ...zoned };
   if (rule.kind === "cron") return { cron: rule.expression, ...zoned };
   const anchor = formatInstant(rule.anchorMs).replace(/(?::00)?\.000Z$/, "");
   return { every: formatDuration(rule.everyDays * DAY_MS), anchor, ...zoned };

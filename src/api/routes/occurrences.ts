@@ -3,7 +3,8 @@
 import { hashText } from "../../base/checksum.ts";
 import { noSuchJob } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { isTimed } from "../../definition/spec.ts";
+import { Series } from "../../schedule/series.ts";
+import { isSeries, isTimed } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
@@ -68,14 +69,25 @@ function upcomingTimes(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limi
   let left = (runsMax ?? Infinity) - runsMade;
   const upcoming: Json[] = [];
   const isFixed = schedule.kind !== "at" && isTimed(schedule) && afterEndOf(schedule) === undefined;
-  const compiled = isFixed ? scheduleOfJob(schedule, hashText(jobId)) : undefined;
+  const series = isSeries(schedule) ? new Series(schedule, hashText(jobId), job.recordedEvents ?? [], nextDueAtMs) : undefined;
+  const compiled = series ?? (isFixed ? scheduleOfJob(schedule, hashText(jobId)) : undefined);
+  const after = (dueMs: number): number | undefined => (series ? series.following(dueMs) || undefined : compiled?.nextAfter(dueMs));
   let atMs = nextDueAtMs;
   if (atMs !== undefined && atMs < fromMs) atMs = compiled?.nextAfter(fromMs - 1);
-  for (; atMs !== undefined && atMs < toMs && upcoming.length < limit && left > 0; atMs = compiled?.nextAfter(atMs)) {
-    const skip = job.skipping?.skips.find((each) => each.atMs === atMs);
+  for (; atMs !== undefined && atMs < toMs && upcoming.length < limit && left > 0; atMs = after(atMs)) {
+    const eventMs = series?.eventOf(atMs);
+    const event = eventMs !== undefined && { event_time: formatInstant(eventMs) };
+    const skip = job.skipping?.skips.find((each) => each.atMs === (eventMs ?? atMs));
     const outcome = skip === undefined ? { status: "scheduled", reason: null } : { status: "skipped", reason: skipNote(skip) };
     if (skip === undefined) left--;
-    upcoming.push({ at: formatInstant(atMs), status: outcome.status, execution_id: null, reason: outcome.reason, lateness_ms: null });
+    upcoming.push({
+      at: formatInstant(atMs),
+      ...event,
+      status: outcome.status,
+      execution_id: null,
+      reason: outcome.reason,
+      lateness_ms: null,
+    });
   }
   return upcoming;
 }

@@ -82,7 +82,7 @@ export async function updateJob(backend: Backend, system: System, call: Call<Job
 /** True if the job must be read first, because the update depends on fields that aren't in the request. */
 function needsJob(body: JobChangeBody): boolean {
   if (body.job_type === undefined && (body.exit_codes || body.status_codes || body.wait_for_target)) return true;
-  if (body.inputs != null || body.rate || body.burst || body.keep || body.concurrency_key === null) return true;
+  if (body.inputs != null || body.expires || body.rate || body.burst || body.keep || body.concurrency_key === null) return true;
   if (isPrivateQueue(body.queue ?? "")) return true;
   // These fields depend on each other: the payload must be valid for the job type, and the payload's pod template adds a tag to the
   // placement. If the update sets only some of the fields, the rest must come from the stored job.

@@ -25,6 +25,8 @@ import { checkZone, TimeFormatter, parseMoment, type Moment } from "./moment.ts"
 import { explainCopiesAt, explainCopiesNow, explainNoCopies } from "./every-node.ts";
 import { hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
+import { hashText } from "../../base/checksum.ts";
+import { Series } from "../../schedule/series.ts";
 import { offeredStep } from "./offered.ts";
 import { hookFor } from "../../base/abilities.ts";
 import { withHook, withRelatives } from "./hooks.ts";
@@ -58,9 +60,9 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
         }
         const moment = parseMoment(query.at, timezone, nowMs);
         const facts = { job, past, nowMs, clock: new TimeFormatter(timezone, moment.fromMs) };
-        const cause =
-          (await explainOnNodes(backend, origin, facts, moment)) ??
-          causeAt(await loadRuns(backend, origin, facts, searchRange(facts, moment), query.consistency), moment);
+        const explain = async (at: Moment): Promise<Cause> =>
+          causeAt(await loadRuns(backend, origin, facts, searchRange(facts, at), query.consistency), at);
+        const cause = (await explainOnNodes(backend, origin, facts, moment)) ?? (await explainEvent(facts, moment, explain));
         return { body: present(job, withHook(cause, await hookOf(backend, origin, cause.run)), moment.fromMs, timezone), headers };
       },
     }),
@@ -95,6 +97,21 @@ async function withDays(backend: Backend, job: JobView, past: ChangeHistory | un
 
 function withoutNames(past: ChangeHistory | undefined): ChangeHistory | undefined {
   return past && { ...past, turns: past.turns.map((turn) => ({ ...turn, by: undefined })) };
+}
+
+/** The run of an event is due `before` it, or else when the job was created, changed or resumed. Any other time stands for itself. */
+async function explainEvent({ job, past }: Omit<Facts, "runs">, moment: Moment, explain: (at: Moment) => Promise<Cause>): Promise<Cause> {
+  const { schedule } = job.spec;
+  const series = schedule.kind === "any" && schedule.before !== undefined ? new Series(schedule, hashText(job.jobId), []) : undefined;
+  const eventMs = series?.events.nextAfter(moment.fromMs - 1);
+  if (series === undefined || eventMs === undefined || eventMs >= moment.toMs) return explain(moment);
+  const dueMs = series.dueOf(eventMs);
+  const cause = await explain({ fromMs: dueMs, toMs: dueMs + 1 });
+  for (const atMs of [job.createdAtMs, ...(past?.turns.map((turn) => turn.atMs) ?? [])]) {
+    const later = cause.run === undefined && atMs > dueMs && atMs <= eventMs && (await explain({ fromMs: atMs - 1, toMs: atMs + 3 }));
+    if (later && later.run !== undefined) return later;
+  }
+  return cause;
 }
 
 type Span = ReturnType<typeof searchRange>;

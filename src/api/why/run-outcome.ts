@@ -5,6 +5,8 @@ import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
+import { CROWDED } from "../../jobs/events.ts";
+import { EXPIRED } from "../../jobs/expiry.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
@@ -149,6 +151,20 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   }
   if (status === "missed" && reason === "paused") {
     return { code: "missed", text: `It was missed: the job was paused while this run was waiting to start.${others}`, next: again };
+  }
+  if (status === "missed" && reason.startsWith(EXPIRED)) {
+    const cause = reason === EXPIRED ? "" : ` (${reason.slice(`${EXPIRED}; `.length)})`;
+    return { code: "missed", text: `It was missed: it expired before it could start${cause}.${others}`, next: again };
+  }
+  if (status === "missed" && reason === CROWDED) {
+    return { code: "missed", text: `It was missed: several events were due at once, and only the next one ran.${others}`, next: again };
+  }
+  if (status === "skipped" && reason === "passed") {
+    return {
+      code: "ended",
+      text: "It had nothing to run: all of its events had passed.",
+      next: `${advice`job get ${id}`} shows its schedule`,
+    };
   }
   if (status === "missed") {
     const away = job.spec.class.everyNode ? "its node was down, " : "";

@@ -147,6 +147,7 @@ const attempt = Type.Object({
   labels: optional(Type.Record(text, text)),
   traceparent: optional(text),
   inputs: optional(Type.Record(text, text)),
+  event_time: optional(text),
   upstream: optional(Type.Array(upstream)),
   heartbeat_timeout_ms: optional(Type.Integer({ minimum: 0 })),
   steps: optional(Type.Array(Type.Object({ name: text, kind: Type.Enum(jobStepKinds), value: text }), { description: "Don't run these" })),

@@ -277,6 +277,7 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: rea
   if (features.includes("chosen_settings") && details.settings)
     sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
   if (inputs) sent.inputs = inputs;
+  if (details.eventMs !== undefined) sent.event_time = formatInstant(details.eventMs);
   if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
   if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;
   if (template) sent.news = { title: template.words.title, text: template.words.text };

@@ -45,6 +45,12 @@ export async function dueTimes(
   if (afterEndOf(schedule) !== undefined) {
     throw new PawlError("unprocessable", `${jobId} counts its interval from the end of each run, so it has no fixed times to backfill`);
   }
+  if (schedule.kind === "any" && schedule.before !== undefined) {
+    throw new PawlError(
+      "unprocessable",
+      `${jobId} runs ahead of its events, so it can't be backfilled; to run it, use \`pawl job trigger\``,
+    );
+  }
   const { jobs, clockMs } = state;
   const dueMs = jobs.dueAtMs[job] as number;
   const toMs = Math.min(requestedToMs, clockMs, dueMs === 0 ? clockMs : dueMs - 1);

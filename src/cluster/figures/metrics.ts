@@ -152,6 +152,7 @@ function following(out: Exposition, { state }: Assembled["replica"]): void {
     .gauge("pawl_jobs_on_hold", "Jobs that wait for an outbox to send their remaining rows.", state.holds.jobs.size)
     .gauge("pawl_jobs_with_skips", "Jobs with upcoming runs that a user asked to skip.", state.skips.rows.size)
     .counter("pawl_skipped_on_request_total", "Runs skipped on request, in entries that this process applied.", state.skips.recorded)
+    .counter("pawl_expired_runs_total", "Runs that were too late to start, in entries that this process applied.", state.expiredRuns)
     .gauge("pawl_jobs_waiting_for_upstreams", "Jobs that run after other jobs and can still run again.", links.size)
     .gauge("pawl_nodes_withdrawn", "Nodes that refuse container jobs for now, as when their engine is down.", withdrawn.length)
     .gauge("pawl_pods", "Running attempts that have a Kubernetes pod, or are about to get one.", state.pods.rows.size)

@@ -21,7 +21,7 @@ import type { Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { keyForLog, seenKey } from "../../jobs/tables/keys.ts";
 import { judge, UNJUDGED } from "../../planner/authorization.ts";
-import { planChange } from "../../planner/changes.ts";
+import { prepareSeries, planChange } from "../../planner/changes.ts";
 import type { Plannable } from "../../planner/changes.ts";
 import { DueCheck } from "../../planner/duecheck.ts";
 import { Planner } from "../../planner/planner.ts";
@@ -130,6 +130,8 @@ export class Leadership {
   private reduedFrom = 0;
   private isTelling = false;
   private isTending = false;
+  /** Whether the first waiting change has series whose due times are still being computed. */
+  private isPreparing = false;
   private readonly counted = new CountedWaits(() => this.system.monotonicMs());
   private readonly dueCheck: DueCheck;
   private readonly operations: OperationRunner;
@@ -312,12 +314,17 @@ export class Leadership {
     if (!stuck) return Math.max(this.pace.nextMs(this.isNothingDue), this.refillMs);
     // A rate that was open at that look didn't help, so waking for it would only spin.
     const opensInMs = Math.min(this.keyOpensAtMs, this.planner.queueOpensAtMs) - this.lookedAtClockMs;
-    return this.nothingAtMs + (this.planner.isBehind ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
+    const isBehind = this.planner.isBehind || this.isPreparing;
+    return this.nothingAtMs + (isBehind ? 1 : opensInMs > 0 ? Math.min(opensInMs, limits.rereadMs) : limits.rereadMs);
   }
 
   /** Before that no entry leaves, unless many items come to wait for it. */
   get pacedUntilMs(): number {
     return this.pace.nextMs(false);
+  }
+
+  get nextExpiryMs(): number {
+    return this.planner.lateRuns.nextAtMs;
   }
 
   get keyOpensAtMs(): number {
@@ -516,8 +523,14 @@ export class Leadership {
     const changes = this.proposals.take(limits.entryItemsMax, mostBytes);
     // What a change asks for in bytes and what its command has differ: a pause rewrites a whole definition, a passed due time its records.
     let taken = 0;
-    for (const toBytes = out.bytes.length + mostBytes; taken < changes.length && out.bytes.length < toBytes; )
-      this.change(out, changes[taken++] as Waiting<Plannable>, clockMs);
+    let untilMs: number | undefined;
+    const isOver = (): boolean => this.system.monotonicMs() >= (untilMs ??= this.system.monotonicMs() + limits.seriesSliceMs);
+    this.isPreparing = false;
+    for (const toBytes = out.bytes.length + mostBytes; taken < changes.length && out.bytes.length < toBytes; taken++) {
+      const waiting = changes[taken] as Waiting<Plannable>;
+      if ((this.isPreparing = !prepareSeries(this.state, this.book, waiting.change, clockMs, isOver))) break;
+      this.change(out, waiting, clockMs);
+    }
     this.proposals.putBack(changes.slice(taken));
   }
 

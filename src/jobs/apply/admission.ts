@@ -10,6 +10,7 @@ import type { QueueRow } from "../tables/groups.ts";
 import type { KeyId } from "../tables/key-ids.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
+import { runExpiresAtMs } from "../expiry.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
@@ -79,7 +80,7 @@ export function mayStart(state: State, slot: number, node: NodeRow | undefined):
   if (!live.awaitsAttempt(slot) || (live.needsSteps(slot) && !supportsSteps(node))) return false;
   if (live.state[slot] === liveState.sleeping && (live.timerAtMs[slot] as number) > state.clockMs) return false;
   if (runAhead(state, slot) !== 0) return false;
-  if (awaitsResume(state, slot)) return false;
+  if (awaitsResume(state, slot) || state.clockMs > runExpiresAtMs(state, slot)) return false;
   if (!hasAbilities(node.offer, state.classOfLive(slot).jobType, requiredAbilities(state, slot))) return false;
   const onlyOnce = state.classOfLive(slot).delivery === "at_most_once";
   if (onlyOnce && (live.attempt[slot] as number) > uncountedAttempts(state, slot)) return false;

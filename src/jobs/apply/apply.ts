@@ -119,7 +119,10 @@ export function applyEntry(state: State, index: number, data: Uint8Array): Repli
   state.requests.counted = undefined;
   state.links.budget = limits.dependantsPerEntryMax;
   const replies: (Reply | undefined)[] = [];
-  for (const { kind, body, length } of commandsOf(data)) replies.push(applyCommand(state, index, kind, body, length));
+  for (const { kind, body, length } of commandsOf(data)) {
+    replies.push(applyCommand(state, index, kind, body, length));
+    if (state.withdrawn.size > 0 && kind !== commandKind.plan) state.withdrawn.clear();
+  }
   // If the pause was stale, the job finishes after all.
   if (state.pausing.length > 0) for (const job of state.pausing.splice(0)) if (state.jobs.pool.has(job)) leaveIfDone(state, job);
   if (state.everyNode.redriven.length > 0) copier.noteRedriven(state);

@@ -4,10 +4,10 @@
 
 import { ByteReader } from "../../base/bytes.ts";
 import { calendarProblem } from "./applycalendars.ts";
-import { copier, findJob, notAnInstant } from "./applychanges.ts";
+import { copier, endIfPassed, findJob, notAnInstant } from "./applychanges.ts";
 import { hashText } from "../../base/checksum.ts";
 import { Bulk, mayReplace } from "../bulk.ts";
-import { splitText, untimedIn, parseClass } from "../../definition/stored.ts";
+import { isSeriesText, splitText, untimedIn, parseClass } from "../../definition/stored.ts";
 import { BLOCK_JOBS, definitionOf, addBlock, addDefinition } from "../tables/definitionrows.ts";
 import type { Origin } from "../tables/definitionrows.ts";
 import { forgetEnded, makeRoom, findEnded, storedEnded } from "../tables/endedrows.ts";
@@ -99,6 +99,7 @@ class Maker {
     this.storeDefinitions();
     for (const [job, when] of this.tied) tie(this.state, job, when, this.find);
     for (const job of this.parents ?? []) copier.spread(this.state, job);
+    if (this.bulk.schedules.some(isSeriesText)) for (const job of this.numbers) endIfPassed(this.state, job);
     return refusals;
   }
 

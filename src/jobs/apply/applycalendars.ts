@@ -33,9 +33,10 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
 /** Refuses a schedule if its calendar doesn't exist, or if the calendar leaves the schedule with no due times. */
 export function calendarProblem({ calendars, everyNode }: State, scheduleText: string, hasDue: boolean): Reply | undefined {
   if (!scheduleText.includes('"calendar":{')) return undefined;
-  const { name } = calendarIn(JSON.parse(splitText(scheduleText).shared) as SharedSchedule) ?? { name: "" };
+  const schedule = JSON.parse(splitText(scheduleText).shared) as SharedSchedule;
+  const { name } = calendarIn(schedule) ?? { name: "" };
   if (!calendars.rows.has(name)) return refusedField("schedule.calendar", `there is no calendar ${name}; import it first`);
-  if (hasDue || everyNode.isPassingOn) return undefined;
+  if (hasDue || everyNode.isPassingOn || schedule.series === "finite") return undefined;
   return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
 }
 

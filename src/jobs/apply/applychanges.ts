@@ -65,6 +65,7 @@ import { listJob } from "../tables/unfiled.ts";
 import { enlargeRuns } from "./enlarged-runs.ts";
 import { claimId, keepId } from "./kept-ids.ts";
 import { awaitOutcome, ignoreOutcome } from "./late-outcomes.ts";
+import { carryEvents, isSeriesJob, recordedEvents, unrecordEvent } from "../events.ts";
 import { correctRuns } from "./corrected-runs.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
@@ -102,6 +103,12 @@ export function addJob(state: State, added: JobToAdd, index: number, prepare?: (
   prepare?.(job);
   copier.spread(state, job, counts);
   tie(state, job, untimedIn(fields.scheduleText), (id) => findJob(state, id));
+  endIfPassed(state, job);
+}
+
+/** A new series may have no event left. */
+export function endIfPassed(state: State, job: number): void {
+  if (state.jobs.dueAtMs[job] === 0 && isSeriesJob(state, job)) leaveIfDone(state, job);
 }
 
 export function definitionIn(body: ByteReader): { readonly fields: DefinitionFields; readonly runsMax: number | undefined } {
@@ -227,6 +234,7 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   const { nextDueMs, fields, runsMax } = next;
   const when = untimedIn(fields.scheduleText);
   revise(state, job, fields.specJson, reschedule ? "reschedule" : undefined, definition);
+  const events = recordedEvents(state, job);
   const schedule = scheduleRef(state, job, fields);
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   jobs.schedule[job] = schedule;
@@ -236,6 +244,7 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   limitRuns(state, job, runsMax);
   const paused = (jobs.flags[job] as number) & jobFlags.paused;
   jobs.mark(job, jobFlags.oneShot, fields.oneShot || isLastRun(state, job, when));
+  carryEvents(state, job, events);
   if (reschedule && paused === 0) {
     jobs.dueAtMs[job] = nextDueMs;
     setAnew(state, job);
@@ -247,7 +256,21 @@ export function redefine(state: State, job: number, next: JobToAdd, reschedule: 
   jobEvent(state, eventCode["job.updated"], job);
   recallMessages(state, job);
   copier.spread(state, job);
-  leaveIfDone(state, job);
+  withdrawRuns(state, job);
+  if (jobs.pool.has(job)) leaveIfDone(state, job);
+}
+
+/** Cancels the waiting runs of the occurrences that a change has removed. Their running attempts may finish, but aren't retried (H61). */
+function withdrawRuns(state: State, job: number): void {
+  const { jobs, live } = state;
+  const times = state.withdrawn.get(job);
+  for (let slot = jobs.liveHead[job] as number, next = 0; times !== undefined && slot !== 0; slot = next) {
+    next = live.nextOfJob[slot] as number;
+    if (live.originOf(slot) !== origin.scheduled || !times.includes(live.scheduledAtMs[slot] as number)) continue;
+    if (live.attempt[slot] === 0) unrecordEvent(state, slot);
+    if (state.occupies(slot)) live.markReplaced(slot);
+    else cancelLive(state, slot);
+  }
 }
 
 function oldestRun({ jobs, live }: State, job: number): number {

@@ -118,8 +118,9 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
   const { after, news: carried }: Partial<About> = readExtras(state, letter) ?? {};
   const inputs = letter.inputs && inputsOfRun(settingsOf(definitionOf(state, job)).inputs, letter.inputs);
   const news = isPutBack ? takeNow(state, job) : carried;
-  const { isExtra } = letter;
-  const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence, ...(isExtra && { isExtra }), ...(inputs && { inputs }) };
+  const { isExtra, eventMs } = letter;
+  const own = { ...(isExtra && { isExtra }), ...(inputs && { inputs }), ...(eventMs !== undefined && { eventMs }) };
+  const again = letter.sequence === 0 ? {} : { redriveOf: letter.sequence, ...own };
   const spans = spansByHand(state, job, letter.sequence, true);
   addAbout(state, slot, { atMs: state.clockMs, ...again, ...(after && { after }), ...(spans && { spans }), ...(news && { news }) });
   // A restore may have ended the original run in the middle of a sleep. Workers skip sleeps that are already stored, so suspend the new run

@@ -7,8 +7,8 @@ import { orphan } from "./applypods.ts";
 import { settleSnoozed } from "./applysteps.ts";
 import { addAbout, chainOf } from "./chains.ts";
 import {
-  cancelLive, endExecution, ending, loseExecution, makeExecution, origin, recordUnrun, requeueExecution, retryExecution, startExecution,
-  unlink,
+  cancelLive, endExecution, ending, expireExecution, loseExecution, makeExecution, origin, recordUnrun, requeueExecution, retryExecution,
+  startExecution, unlink,
 } from "./executions.ts";
 import type { Ending } from "./executions.ts";
 import { noteUnsent } from "./alert-messages.ts";
@@ -32,6 +32,8 @@ import { isAtMostOnce } from "../delivery.ts";
 import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.ts";
 import { keepPlace } from "./places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
+import { CROWDED, recordEvents } from "../events.ts";
+import { dueExpiresAtMs, EXPIRED, runExpiresAtMs } from "../expiry.ts";
 import { correctRun } from "./corrected-runs.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
@@ -65,6 +67,10 @@ export function applyPlan(state: State, items: Uint8Array): void {
     else if (item.type === planType.range) applyUnrun(state, item, "missed", "misfire");
     else if (item.type === planType.paused) applyUnrun(state, item, "missed", "paused");
     else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
+    else if (item.type === planType.expired) applyUnrun(state, item, "missed", EXPIRED);
+    else if (item.type === planType.crowded) applyUnrun(state, item, "missed", CROWDED);
+    else if (item.type === planType.expire) applyExpire(state, item);
+    else if (item.type === planType.withdraw) applyWithdraw(state, item);
     else if (item.type === planType.yield) applyYield(state, item);
     else if (item.type === planType.park || item.type === planType.release) applyParking(state, item);
     else applyUnrun(state, item, "unknown", "restore");
@@ -108,6 +114,10 @@ export function applyDue(state: State, item: PlanCursor): void {
   if (!isDue(state, item)) return;
   if (skipped(state, item)) return;
   const { job, atMs, type } = item;
+  if (state.clockMs > dueExpiresAtMs(state, job)) {
+    advance(state, item, atMs);
+    return recordUnrun(state, job, ending.missed, atMs, atMs, 1, EXPIRED);
+  }
   const shared = state.classOf(job);
   const isOwed = type === planType.owed;
   if (!isOwed && sharedObstacle(state, shared, state.keys.of(job, shared), state.clockMs) !== undefined) return;
@@ -117,7 +127,7 @@ export function applyDue(state: State, item: PlanCursor): void {
   const isSkipped = hasNoPlace && type === planType.due && shared.spec.overlap === "skip";
   if (hasNoPlace && !isSkipped) return;
   if (awaitsRunRoom(state, job)) return;
-  const about = advance(state, job, atMs, item.nextDueMs, !isSkipped);
+  const about = advance(state, item, atMs, !isSkipped);
   if (isSkipped) noteUnsent(state, job, about?.news, "skipped (overlap)");
   if (isSkipped) return recordUnrun(state, job, ending.skipped, atMs, atMs, 1, "overlap");
   const node = item.session === 0 ? undefined : state.nodes.withSession(item.session);
@@ -128,10 +138,11 @@ export function applyDue(state: State, item: PlanCursor): void {
 }
 
 /** Records the item's due time as skipped if somebody asked for that. */
-function skipped(state: State, { job, atMs, nextDueMs }: PlanCursor): boolean {
-  const note = takeSkip(state, job, atMs);
+function skipped(state: State, item: PlanCursor): boolean {
+  const { job, atMs, events } = item;
+  const note = events !== undefined && events[0] !== events[1] ? undefined : takeSkip(state, job, events?.[0] ?? atMs);
   if (note === undefined) return false;
-  advance(state, job, atMs, nextDueMs);
+  advance(state, item, atMs);
   recordUnrun(state, job, ending.skipped, atMs, atMs, 1, note);
   return true;
 }
@@ -157,16 +168,18 @@ function applyYield(state: State, item: PlanCursor): void {
   cancelLive(state, oldest);
 }
 
-/** Returns what made the job due, where that was no schedule: it has done so now. */
-function advance(state: State, job: number, lastAtMs: number, nextDueMs: number, isRun = false): About | undefined {
+/** Returns what made the job due, where that was an event or no schedule: it has done so now. */
+function advance(state: State, { job, nextDueMs, events }: PlanCursor, lastAtMs: number, isRun = false): About | undefined {
   const { jobs } = state;
   jobs.lastAtMs[job] = lastAtMs;
-  state.skips.pass(job, lastAtMs);
+  state.skips.pass(job, events?.[1] ?? lastAtMs);
   dropPassedOfParent(state, job);
   jobs.dueAtMs[job] = nextDueMs;
   state.armJob(job);
   jobs.rows.touch(job);
-  return jobs.has(job, jobFlags.follows) ? reasonsOf(state, job, isRun) : undefined;
+  if (events === undefined) return jobs.has(job, jobFlags.follows) ? reasonsOf(state, job, isRun) : undefined;
+  recordEvents(state, job, lastAtMs, events);
+  return { atMs: state.clockMs, eventMs: events[0] };
 }
 
 function reasonsOf(state: State, job: number, isRun: boolean): About {
@@ -197,7 +210,7 @@ function becomeOneShot(state: State, job: number): void {
 function applyUnrun(state: State, item: PlanCursor, how: Ending, reason: string): void {
   if (!isDue(state, item)) return;
   if (coversSkip(state, item) || skipped(state, item)) return;
-  const about = advance(state, item.job, item.toMs, item.nextDueMs);
+  const about = advance(state, item, item.toMs);
   noteUnsent(state, item.job, about?.news, `${how} (${reason})`);
   // The job must not finish before the pause that follows in this entry, which would then be refused (H9b).
   const awaitsPause = item.type === planType.paused && item.nextDueMs === 0;
@@ -214,6 +227,18 @@ function applyStart(state: State, item: PlanCursor): void {
   if (!live.pool.has(slot) || live.sequence[slot] !== item.sequence || live.attempt[slot] !== item.attempt) return;
   const node = state.nodes.withSession(item.session);
   if (mayStart(state, slot, node)) startExecution(state, slot, node);
+}
+
+function applyExpire(state: State, { slot, sequence }: PlanCursor): void {
+  const { live } = state;
+  if (!live.pool.has(slot) || live.sequence[slot] !== sequence || !live.awaitsAttempt(slot)) return;
+  if (state.clockMs > runExpiresAtMs(state, slot)) expireExecution(state, slot);
+}
+
+/** Nothing changes yet, because the command that follows may be refused. */
+function applyWithdraw({ jobs, withdrawn }: State, { job, generation, revision, atMs }: PlanCursor): void {
+  const key = jobs.is(job, generation, revision) && !jobs.has(job, jobFlags.deleted) ? job : 0;
+  withdrawn.set(key, [...(withdrawn.get(key) ?? []), atMs]);
 }
 
 export function applyResults(state: State, items: Uint8Array): void {

@@ -17,6 +17,8 @@ import type { BackfillSpec, OperationFields, OperationRow, RefusedChange } from 
 import { UNFINISHED_CANCEL, type JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
+import { delayOfSeries, isSeriesJob } from "../events.ts";
+import { addAbout } from "./chains.ts";
 import type { State } from "../state.ts";
 import { cancel, current, findJob, hasDependants, notAnInstant, pauseRow, resumeRow, trigger } from "./applychanges.ts";
 import { previewRedrive, putAside, redrive } from "./applyfailures.ts";
@@ -333,7 +335,10 @@ class Step {
     if (this.reason === undefined && stored !== undefined && !state.jobs.has(job, jobFlags.paused)) {
       const times = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);
       for (let left = Math.min(asked, most - backfilling(state, job)); left > 0 && at < count; left--, at++) {
-        if (makeExecution(state, job, times.getFloat64(at * 8, true), origin.backfill) === 0) break;
+        const dueMs = times.getFloat64(at * 8, true);
+        const slot = makeExecution(state, job, dueMs, origin.backfill);
+        if (slot === 0) break;
+        if (isSeriesJob(state, job)) addAbout(state, slot, { atMs: state.clockMs, eventMs: dueMs - delayOfSeries(state, job) });
         this.done++;
       }
     }

@@ -13,7 +13,7 @@
 // (X3) Records tell whose they are by a job's number, which is used again. The one record of a job that leaves with it has its id; who had
 //      a number until when is a cold row otherwise. Most jobs run once: their row was a fifth of what one of them costs.
 
-import { logOf, uncountedAttempts } from "../steps.ts";
+import { countedAttempts, logOf, uncountedAttempts } from "../steps.ts";
 import { hasRoomForJob, isDeleted } from "./admission.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -63,6 +63,8 @@ import { giveUpPlace, keepPlace } from "./places-in-order.ts";
 import { handOverRun } from "./continued-runs.ts";
 import { decideId, settleId } from "./kept-ids.ts";
 import { fillRecord } from "./run-record.ts";
+import { forgetEvents, isSeriesJob, recordedEvents } from "../events.ts";
+import { EXPIRED, runExpiresAtMs } from "../expiry.ts";
 import { countOutcome, takeOutcome } from "./late-outcomes.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
@@ -106,11 +108,11 @@ export function addExecution(state: State, job: number, scheduledAtMs: number, f
   return slot;
 }
 
-/** Ready to start from `atMs` on. */
+/** Ready to start from `atMs` on. If it expires before that, the planner must see it then. */
 function queue(state: State, slot: number, atMs: number, isSleep = false): void {
   state.live.setState(slot, atMs > state.clockMs ? liveState.retrying : liveState.queued);
   if (isSleep) state.live.setState(slot, liveState.sleeping);
-  state.live.timerAtMs[slot] = atMs;
+  state.live.timerAtMs[slot] = Math.min(atMs, runExpiresAtMs(state, slot) + 1);
   state.live.countSuspended(slot, 1);
   state.armLive(slot);
   state.live.rows.touch(slot);
@@ -167,6 +169,7 @@ const HANDED_BACK = "its node reported no result; it may have done part of its w
 export function retryExecution(state: State, slot: number, atMs: number, error: string): void {
   if (state.live.isReplaced(slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, error);
   if (isDeleted(state, slot)) return endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled; ${error}`);
+  if (Math.max(atMs, state.clockMs) > runExpiresAtMs(state, slot)) return expireExecution(state, slot, error);
   detach(state, slot);
   if (error !== "") noteAttemptError(state, slot, error);
   keepPlace(state, slot);
@@ -205,6 +208,17 @@ export function suspendExecution(state: State, slot: number, atMs: number, isSle
   else giveUpPlace(state, slot);
   queue(state, slot, atMs, isSleep);
   event(state, eventCode[isSleep ? "execution.sleeping" : "execution.retrying"], slot, 0);
+}
+
+/** Ends a run that may start no further attempt. It counts as missed only if no attempt can have done any work (H62). */
+export function expireExecution(state: State, slot: number, error?: string): void {
+  const { live, cold, clockMs } = state;
+  const stored = cold.get(coldKeys.note(live.sequence[slot] as number));
+  const lastError = error ?? (stored && utf8Text(stored)) ?? (live.lostNodes(slot) > 0 ? NODE_LOST : "");
+  const hasTried = countedAttempts(state, slot) > 0 || live.lostNodes(slot) > 0;
+  state.expiredRuns++;
+  if (hasTried) endExecution(state, slot, ending.failed, clockMs, `${lastError}; it expired before its next attempt`);
+  else endExecution(state, slot, ending.missed, clockMs, lastError === "" ? EXPIRED : `${EXPIRED}; ${lastError}`, 0);
 }
 
 /** Only one node can run it, and nothing watches that node for a deleted copy: the run could wait for ever (H26i). */
@@ -350,6 +364,7 @@ export function recordUnrun(state: State, job: number, how: number, fromMs: numb
   record.rangeCount = count;
   record.jobType = state.classOf(job).spec.jobType;
   record.note = reason;
+  if (reason === EXPIRED) state.expiredRuns += count;
   appendRecord(state, job, leaving?.jobId);
   const { ordinal } = record;
   noteUnrun(state, job, leaving);
@@ -385,12 +400,18 @@ export function dropVersion(state: State, job: number, version: number): void {
 
 /** A job without further due times and without live executions leaves the table; what became of it stays as a cold row (H2e). */
 export function leaveIfDone(state: State, job: number): void {
+  const { jobs, links, clockMs } = state;
   const leaving = leavingWith(state, job, 0);
+  if (leaving && hasNoEvent(state, job)) return recordUnrun(state, job, ending.skipped, clockMs, clockMs, 1, "passed");
   if (leaving) return leave(state, job, leaving);
-  const { jobs, links } = state;
   const isHeard = jobs.has(job, jobFlags.held) || links.tellings.has(job);
   if (!jobs.has(job, jobFlags.followed) || isHeard || jobs.liveCount[job] !== 0 || !isOver(state, job)) return;
   tellFollowers(state, job, noEnd);
+}
+
+/** A series that ends without any record would look as if it had run. */
+function hasNoEvent(state: State, job: number): boolean {
+  return state.jobs.history(job) === 0 && isSeriesJob(state, job) && !state.jobs.has(job, jobFlags.deleted);
 }
 
 /** (X4) */
@@ -479,7 +500,8 @@ function leave(state: State, job: number, definition: Definition, sequence = 0, 
   const { jobs } = state;
   const stay = isOnlyRun ? undefined : takeStay(state, job);
   const shared = stay?.last?.ordinal === jobs.history(job) ? stay.last.sequence : 0;
-  const endsWithLast = jobs.has(job, jobFlags.oneShot | jobFlags.follows);
+  const isOneEvent = isSeriesJob(state, job) && state.schedules.value(jobs.schedule[job] as number).series === "once";
+  const endsWithLast = isOneEvent || jobs.has(job, jobFlags.oneShot | jobFlags.follows);
   const isRetired = jobs.has(job, jobFlags.deleted);
   const status = state.everyNode.statusOf(job) ?? ((endsWithLast && endings[jobs.lastEnding(job)]) || "completed");
   if (!isRetired) retire(state, job, status, definition, sequence || shared, shared !== 0);
@@ -500,7 +522,9 @@ export function retire(state: State, job: number, status: string, definition: De
   const lastScheduledAtMs = jobs.lastAtMs[job] as number;
   const isUntold = status === "completed" && jobs.lastEnding(job) > ending.completed && state.version > 2;
   const lastEnding = isUntold ? jobs.lastEnding(job) : undefined;
-  const facts = { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding };
+  const recorded = recordedEvents(state, job);
+  const events = recorded.length === 0 ? undefined : recorded;
+  const facts = { status, revision, lastScheduledAtMs, endedAtMs: state.clockMs, ordinal: jobs.history(job), lastEnding, events };
   addEnded(state, facts, definition, { isNeeded: jobs.has(job, jobFlags.dead) || jobs.liveCount[job] !== 0, sequence, isShared }, job);
   jobs.ids.remove(job);
   state.onRunChange?.(job);
@@ -544,6 +568,7 @@ function freeJob(state: State, job: number, definition: Definition): void {
 
 function releasePolicies(state: State, job: number): void {
   const { jobs } = state;
+  forgetEvents(state, job);
   state.classes.release(jobs.class[job] as number);
   if (jobs.schedule[job] !== 0) state.schedules.release(jobs.schedule[job] as number);
   limitRuns(state, job, undefined);

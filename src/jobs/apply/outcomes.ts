@@ -6,6 +6,7 @@ import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
 import { decodeAbout, type StoredNewsEvent } from "../about.ts";
 import { settingsOf, specOf, type Definition } from "../definition.ts";
+import { mayHaveEvents } from "../events.ts";
 import { endings } from "../history.ts";
 import type { AlertEvent } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
@@ -38,6 +39,7 @@ export function noteExecution(state: State, job: number, leaving: Definition | u
   const failed = isFailure(record.ending);
   const wasDead = jobs.has(job, jobFlags.dead);
   const warned = isWarned(record.ending, record.note !== "") && state.alerts.hears("warned");
+  if (record.ending === MISSED) return noteUnrun(state, job, leaving);
   const wasFailing = wasDead || state.streaks.of(job)?.reportedIn !== undefined;
   if (failed || record.ending === COMPLETED) state.streaks.drop(job);
   if (!failed && !wasFailing && !warned && record.origin !== REDRIVE) return;
@@ -103,9 +105,11 @@ function recordDeadLetter(state: State, job: number, definition: Definition, was
   const before = wasDead ? findDeadLetter(state, jobId) : undefined;
   const { sequence, ordinal, ending, note: error, jobType, attempts, scheduledAtMs, endAtMs: endedAtMs } = record;
   const series = { failures: (before?.failures ?? 0) + 1, sinceMs: before?.sinceMs ?? endedAtMs };
-  const about = supports(state, "runInputs") && record.origin !== SCHEDULED ? state.cold.get(coldKeys.about(sequence)) : undefined;
-  const inputs = about && decodeAbout(about).inputs;
-  const letter = { sequence, ordinal, ending, error, jobType, attempts, scheduledAtMs, endedAtMs, ...series, ...(inputs && { inputs }) };
+  const hasAbout = (supports(state, "runInputs") && record.origin !== SCHEDULED) || mayHaveEvents(state, job);
+  const about = hasAbout ? state.cold.get(coldKeys.about(sequence)) : undefined;
+  const { inputs, eventMs } = about ? decodeAbout(about) : {};
+  const own = { ...(inputs && { inputs }), ...(eventMs !== undefined && { eventMs }) };
+  const letter = { sequence, ordinal, ending, error, jobType, attempts, scheduledAtMs, endedAtMs, ...series, ...own };
   if (before?.steps !== undefined) state.steps.drop(before.sequence);
   // Store a fingerprint of the payload, so that a redrive can't reuse the steps' idempotency keys with a different payload. Do this even if
   // the run stored no steps, because it may have used a key before it failed.

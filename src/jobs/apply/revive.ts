@@ -5,6 +5,7 @@ import { hashText } from "../../base/checksum.ts";
 import { assert } from "../../base/errors.ts";
 import { classText } from "../../definition/stored.ts";
 import { decodeDefinition, lastEndingOf, settingsOf, type Ended } from "../definition.ts";
+import { carryEvents } from "../events.ts";
 import { acquireClass, classFits } from "../policies.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -39,6 +40,7 @@ export function revive(state: State, ended: Ended, newClassText?: string): numbe
   jobs.mark(job, jobFlags.revived, true);
   jobs.mark(job, jobFlags.dead, findDeadLetter(state, definition.jobId) !== undefined);
   noteStay(state, job, { after: ordinal }, true);
+  carryEvents(state, job, ended.events ?? []);
   forgetEnded(state, definition.jobId, true);
   return job;
 }

@@ -15,6 +15,8 @@ export function takeSkip({ skips }: State, job: number, dueMs: number): string |
 }
 
 /** Whether a user has skipped a run in the planned range. If so, the plan is stale and the leader must split the range. */
-export function coversSkip({ skips }: State, { job, atMs, toMs }: PlanCursor): boolean {
-  return toMs > atMs && skips.of(job).some((skip) => skip.atMs === NEXT_RUN || (skip.atMs >= atMs && skip.atMs <= toMs));
+export function coversSkip({ skips }: State, { job, atMs, toMs, events }: PlanCursor): boolean {
+  return (
+    toMs > atMs && events === undefined && skips.of(job).some((skip) => skip.atMs === NEXT_RUN || (skip.atMs >= atMs && skip.atMs <= toMs))
+  );
 }

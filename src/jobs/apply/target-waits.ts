@@ -4,6 +4,7 @@ import { isUnavailable, unsentError } from "../../base/notstarted.ts";
 import { supports } from "../../base/state-versions.ts";
 import { targetLimits } from "../../limits/targets.ts";
 import { planType, type PlanCursor, type ResultCursor } from "../items.ts";
+import { runExpiresAtMs } from "../expiry.ts";
 import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { TargetWait } from "../tables/target-waits.ts";
@@ -46,10 +47,11 @@ export function applyParking(state: State, { type, slot, sequence, attempt }: Pl
   if (type === planType.release) return release(state, slot);
   const leftMs = waitLeftMs(state, slot);
   if (leftMs <= 0 || !live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > clockMs) return;
-  noteWait(state, slot, clockMs + leftMs);
+  const untilMs = Math.min(clockMs + leftMs, runExpiresAtMs(state, slot) + 1);
+  noteWait(state, slot, untilMs);
   if (waitsByDefault(state, slot)) keepPlace(state, slot);
   else giveUpPlace(state, slot);
-  moveTimer(state, slot, clockMs + leftMs);
+  moveTimer(state, slot, untilMs);
 }
 
 /** For a run that has got another definition, and perhaps another target. */

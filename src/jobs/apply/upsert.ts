@@ -6,7 +6,7 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { dropsOldRuns } from "../../definition/misfire.ts";
-import { payloadJsonIn, settingsFrom, specBytes, splitText } from "../../definition/stored.ts";
+import { isSeriesText, payloadJsonIn, settingsFrom, specBytes, splitText } from "../../definition/stored.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import { isTimed, type SpecSettings } from "../../definition/spec.ts";
 import type { Bulk, CreateMode } from "../bulk.ts";
@@ -47,6 +47,7 @@ import { managerText, splitScheduleSet } from "../../definition/managers.ts";
 import { keptLabels, withLabels } from "../families/inheritance.ts";
 import { limits } from "../../limits.ts";
 import { forgetTarget } from "./target-waits.ts";
+import { forgetEvents, isRecorded, isSeriesJob, recordedEvents } from "../events.ts";
 import { hasSteps, isBeingCancelled } from "./kept-ids.ts";
 import { liveState } from "../tables/livetable.ts";
 
@@ -69,12 +70,18 @@ type Outcome = Omit<ExistingJob, "at"> | Reply | undefined;
 
 export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
   const requests = Array.from({ length: bulk.count }, (_, at) => requestAt(bulk, at));
-  if (requests.some((request) => isStale(state, request))) return stale;
+  if (state.withdrawn.has(0) || requests.some((request) => isStale(state, request))) return stale;
   const refusals: RefusedJob[] = [];
   const existing: ExistingJob[] = [];
   const branch = branchOf(state);
+  // The leader plans the change of a series from the job as it is, not as an earlier line leaves it (H61g).
+  const seen = state.withdrawn.size > 0 || bulk.schedules.some(isSeriesText) ? new Set<string>() : undefined;
   for (const [at, request] of requests.entries()) {
-    const outcome = (bulk.mode?.declaresType ? typeProblem(state, request.spec.class) : undefined) ?? upsert(state, request, index);
+    const { jobId } = request.added;
+    const repeat = seen?.has(jobId) ? refused("unprocessable", `a batch with rrule or before can't set ${jobId} twice`) : undefined;
+    seen?.add(jobId);
+    const problem = repeat ?? (bulk.mode?.declaresType ? typeProblem(state, request.spec.class) : undefined);
+    const outcome = problem ?? upsert(state, request, index);
     // The reply normally omits newly created jobs. A restored or recovered cluster lists them, because their receipts must identify that
     // cluster by its `branch` (lineage.ts).
     if (outcome === undefined && branch !== 0) existing.push({ at, status: "submitted", afterMs: 0, ordinal: 0, branch });
@@ -160,6 +167,7 @@ function isStale(state: State, { added: { jobId, nextDueMs, fields }, spec, mode
   if (!fields.oneShot && nextDueMs !== 0 && nextDueMs <= target.lastAtMs) return true;
   if (!changesRecurring(state, target, fields.specJson)) return false;
   const { job } = target;
+  if (isSeriesJob(state, job) && !state.withdrawn.has(job)) return true;
   const ref = { job, generation: state.jobs.generation[job] as number, revision: state.jobs.revision[job] as number };
   return current(state, ref, fields.specJson, !keepsSchedule(state, target, spec)) !== undefined;
 }
@@ -208,8 +216,10 @@ function upsert(state: State, asked: Request, index: number): Outcome {
 }
 
 /** A run that waits for an attempt and has stored nothing is still to come. One that was replaced never counted. */
-function hasRunAtItsTime(state: State, { job, spec: old, lastAtMs }: UpsertTarget, { spec: { schedule }, hasFixedTime }: Request): boolean {
+function hasRunAtItsTime(state: State, target: UpsertTarget, { spec: { schedule }, hasFixedTime }: Request): boolean {
   const { jobs, live } = state;
+  const { job, ended, spec: old, lastAtMs } = target;
+  if (schedule.kind === "at" && isRecorded(job === 0 ? ended?.events : recordedEvents(state, job), schedule.atMs)) return true;
   if (!hasFixedTime || !supports(state, "setsOfPastRuns") || old.schedule.kind !== "at") return false;
   if (schedule.kind !== "at" || schedule.atMs !== lastAtMs || lastAtMs === 0) return false;
   const slot = jobs.liveHead[job] as number;
@@ -295,6 +305,7 @@ function undelete(state: State, { job, definition }: UpsertTarget, index: number
   jobs.ids.add(job);
   limitRuns(state, job, undefined);
   state.skips.drop(job);
+  forgetEvents(state, job);
   return { ...definition, uid: index, createdAtMs: clockMs, past: undefined, firstSetAtMs: undefined };
 }
 

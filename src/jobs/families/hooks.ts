@@ -100,6 +100,7 @@ function hookClass(run: ClassSpec, name: HookName): ClassSpec {
     retry: hookLimits.retry,
     timeoutMs: Math.max(run.timeoutMs, hookLimits.timeoutMinMs),
     heartbeatMs: undefined,
+    expiresMs: undefined,
     rate: undefined,
     burst: undefined,
     resources: undefined,

@@ -155,6 +155,8 @@ export const coldKeys = {
   /** Failures in a row of a job whose runs were replaced (streaks.ts). */
   streaks: "streak/",
   streak: (job: number): string => `streak/${hex(job, 8)}`,
+  /** The upcoming events of a series that have a record (events.ts). */
+  events: (job: number): string => `events/${hex(job, 8)}`,
   /** Upcoming runs that will be skipped (skips.ts). */
   skips: "skip/",
   skip: (job: number): string => `skip/${hex(job, 8)}`,

@@ -30,6 +30,7 @@ export type DeadLetterRow = {
   readonly sinceMs: number;
   /** The trigger's inputs, copied here because retention may drop the execution's row before a redrive. */
   readonly inputs?: Readonly<Record<string, string>>;
+  readonly eventMs?: number;
   /** Set if the dead letter holds its run's step log. `failed` names a step, and `hasHook` is about onFailure. */
   readonly steps?: {
     readonly count: number;

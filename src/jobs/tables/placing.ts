@@ -83,9 +83,9 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const listed = untilMs === undefined ? body : segments.add(day, tracedEntry(state, jobId, spec), state);
   const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence, state.version);
   // Spreading `facts` into a larger object would take longer than encoding it.
-  const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal } = facts;
+  const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal, events } = facts;
   const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, keepsId, removal, place: listed, outline };
-  return encodePlaced(row, NO_BYTES);
+  return encodePlaced(events === undefined ? row : { ...row, events }, NO_BYTES);
 }
 
 /** For a result that stays in the state. */

@@ -28,6 +28,8 @@ export type Tie = {
   /** Of a job that was cancelled during its attempt: the operation that did so, or 0; and whether it has been deleted since. */
   readonly cancelledBy?: number | undefined;
   readonly isDeletedToo?: true | undefined;
+  /** It is no series any more, but has recorded events (H61). */
+  readonly hasEvents?: true | undefined;
 };
 
 const BITS = {
@@ -40,6 +42,7 @@ const BITS = {
   keepsId: 64,
   isIdUndecided: 128,
   cancelledBy: 256,
+  hasEvents: 512,
 } as const;
 const NO_TIE: Tie = {};
 

@@ -7,6 +7,7 @@ import { settingsOf, type Definition } from "../definition.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { UpstreamSpec } from "../../definition/spec.ts";
 import { secretRowsFor, secretRowsOfPod } from "../run-secrets.ts";
+import { isSeriesJob } from "../events.ts";
 import type { State } from "../state.ts";
 import { lastAttemptOf, stepBytesAtStart, stepsAtStart } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -107,21 +108,29 @@ export function startAbout(state: State, slot: number, definition: Definition | 
   const secrets = rows && Object.fromEntries(rows.map(([name, { sealed }]) => [name, sealed]));
   const isMadeDue = live.originOf(slot) === REDRIVE || isUntimed(definition.specJson);
   const mayHaveInputs = live.originOf(slot) === TRIGGER && utf8Text(definition.specJson).includes('"inputs":');
-  const { after, news, inputs } = ((isMadeDue || mayHaveInputs) && extrasOf(state, live.sequence[slot] as number)) || {};
+  // A run can outlast the schedule that made it.
+  const mayHaveEvent = isSeriesJob(state, live.job[slot] as number) || live.version[slot] !== state.jobs.revision[live.job[slot] as number];
+  const { after, news, inputs, eventMs } = ((isMadeDue || mayHaveInputs || mayHaveEvent) && extrasOf(state, sequence)) || {};
   const checkpoint = checkpointOf(state, slot)?.text;
   const steps = stepsAtStart(state, slot);
   const hasDetails = !BUILT_IN_TYPES.has(state.classOfLive(slot).jobType);
   const lastAttempt = hasDetails ? lastAttemptOf(state, slot) : undefined;
   const deliverOnce = isMarkedAtMostOnce(state, slot) || undefined;
   const waitsForTarget = (waitsByDefault(state, slot) && waitLeftMs(state, slot) > 0) || undefined;
-  const flag = isPod ?? deliverOnce ?? waitsForTarget;
+  const flag = isPod ?? deliverOnce ?? waitsForTarget ?? eventMs;
   if ((after ?? news ?? secrets ?? checkpoint ?? inputs ?? steps ?? lastAttempt ?? flag) === undefined) return "";
   const upstream = after && upstreamRuns(state, definition, after, recordOf, { withErrors: hasDetails, isNeeded: true });
   const takeover = isPod && takeoverOf(state, slot, Object.keys(secrets ?? {}).length);
   const alternative = isPod && alternativeFor(state, slot);
   const clockMs = news !== undefined ? state.clockMs : undefined;
   const known = live.originOf(slot) === REDRIVE ? knownSequence(state, slot) : sequence;
-  const handler = { steps, lastAttempt, deliverOnce, continues: known === sequence ? undefined : executionId(state.idSpace, known) };
+  const handler = {
+    eventMs,
+    steps,
+    lastAttempt,
+    deliverOnce,
+    continues: known === sequence ? undefined : executionId(state.idSpace, known),
+  };
   return JSON.stringify({ news, clockMs, upstream, secrets, checkpoint, inputs, isPod, takeover, alternative, waitsForTarget, ...handler });
 }
 
@@ -226,7 +235,7 @@ export function withAbout(
   const about = extrasOf(state, sequence, execution.jobId);
   const checkpoint = checkpointOf(state, state.live.find(sequence));
   if (about === undefined && checkpoint === undefined) return execution;
-  const { redriveOf, after, spans, news, result, resultOmitted, removal, aside, inputs } = about ?? {};
+  const { redriveOf, after, spans, news, result, resultOmitted, removal, aside, inputs, eventMs } = about ?? {};
   return {
     ...execution,
     ...(checkpoint && { checkpoint }),
@@ -239,5 +248,6 @@ export function withAbout(
     ...(removal && { removal }),
     ...(aside && { aside }),
     ...(inputs && { inputs }),
+    ...(eventMs !== undefined && { eventMs }),
   };
 }

@@ -124,6 +124,7 @@ export class TakenRun {
       jobId: taken.job_id,
       executionId: taken.execution_id,
       scheduledAtMs: Date.parse(taken.scheduled_at),
+      eventTimeMs: taken.event_time === undefined ? undefined : Date.parse(taken.event_time),
       deliverOnce: taken.at_most_once,
       lastAttempt: taken.at_most_once ? "always" : taken.last_attempt,
       checkpoint: JSON.stringify(taken.checkpoint),

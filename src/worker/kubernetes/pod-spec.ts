@@ -41,7 +41,7 @@ const FOLDER = "/.pawl";
 const UPSTREAM = "upstream";
 const LOGIN = ".dockerconfigjson";
 const RESERVED_PATHS = [FOLDER, "/proc", "/sys", "/dev", "/var/run/secrets", "/run/secrets"];
-const PUBLIC_VARIABLES = /^PAWL_(?:EXECUTION_ID|FENCING_TOKEN|ATTEMPT|JOB_ID|SCHEDULED_AT|RESULT|UPSTREAM_FILE)$/;
+const PUBLIC_VARIABLES = /^PAWL_(?:EXECUTION_ID|FENCING_TOKEN|ATTEMPT|JOB_ID|SCHEDULED_AT|EVENT_TIME|RESULT|UPSTREAM_FILE)$/;
 
 /** Throws one error that names everything that the template doesn't allow. */
 export function planPod(template: PodTemplate, job: ContainerSpec, context: RunContext, identity: PodIdentity): PodPlan {

@@ -24,6 +24,7 @@ export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDe
 
 const newFeatures: readonly WorkerFeature[] = [
   { name: "a secret URL or key", isNeededBy: ({ payload }, jobType) => jobType === "http" && hasSecretAddress(payload) },
+  { name: "event times", isNeededBy: ({ eventMs }) => eventMs !== undefined },
   {
     name: "steps above its size limit",
     isNeededBy: ({ steps, settings }) => settings?.class.hasLargeValues !== true && hasLargeSteps(steps),

@@ -41,6 +41,7 @@ export function environmentOf(base: Environment, declared: Environment, context:
     PAWL_ATTEMPT: String(context.attempt),
     PAWL_JOB_ID: context.jobId,
     PAWL_SCHEDULED_AT: formatInstant(context.scheduledAtMs),
+    ...(context.eventTimeMs !== undefined && { PAWL_EVENT_TIME: formatInstant(context.eventTimeMs) }),
     ...(context.upstream !== undefined && { PAWL_UPSTREAM: upstreamText(context.upstream) }),
     ...(files.upstream !== undefined && { PAWL_UPSTREAM_FILE: files.upstream }),
     ...(files.result !== undefined && { PAWL_RESULT: files.result }),

@@ -36,6 +36,8 @@ class Schedule(TypedDict, total=False):
     anchor: str
     when: str
     after_end: bool
+    rrule: Union[str, list[str]]
+    before: str
     any_of: list[ScheduleAnyOfItem]
     start_at: str
     end_at: str
@@ -44,6 +46,7 @@ class Schedule(TypedDict, total=False):
     calendar: ScheduleCalendar
     at: str
     at_boot: bool
+    as_of: str
 
 
 class _DependsOnFormItemRequired(TypedDict):
@@ -237,6 +240,7 @@ class _NewJobOptional(TypedDict, total=False):
     give_up_on_timeout: bool
     large_values: bool
     wait_for_target: str
+    expires: str
     owner: str
     output_encoding: str
     exit_codes: str
@@ -270,6 +274,8 @@ class JobChangeSchedule(TypedDict, total=False):
     anchor: Optional[str]
     when: Optional[str]
     after_end: Optional[bool]
+    rrule: Optional[Union[str, list[str]]]
+    before: Optional[str]
     any_of: Optional[list[ScheduleAnyOfItem]]
     start_at: Optional[str]
     end_at: Optional[str]
@@ -278,6 +284,7 @@ class JobChangeSchedule(TypedDict, total=False):
     calendar: Optional[JobChangeScheduleCalendar]
     at: Optional[str]
     at_boot: Optional[bool]
+    as_of: Optional[str]
 
 
 class JobChangeAlertMatch(TypedDict, total=False):
@@ -354,6 +361,7 @@ class JobChange(TypedDict, total=False):
     give_up_on_timeout: Optional[bool]
     large_values: Optional[bool]
     wait_for_target: Optional[str]
+    expires: Optional[str]
     owner: Optional[str]
     output_encoding: Optional[str]
     exit_codes: Optional[str]
@@ -605,6 +613,7 @@ class _JobOptional(TypedDict, total=False):
     give_up_on_timeout: bool
     large_values: bool
     wait_for_target: str
+    expires: str
     owner: str
     output_encoding: str
     exit_codes: str
@@ -688,6 +697,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     give_up_on_timeout: bool
     large_values: bool
     wait_for_target: str
+    expires: str
     owner: str
     output_encoding: str
     exit_codes: str
@@ -928,6 +938,7 @@ class _ExecutionOptional(TypedDict, total=False):
     checkpoint_at: str
     progress: Any
     current_step: JobDetailsCurrentStep
+    event_time: str
     inputs: dict[str, str]
     put_aside: ExecutionPutAside
     hook: ExecutionHook
@@ -1157,6 +1168,8 @@ class SchedulePreviewSchedulesItem(TypedDict, total=False):
     anchor: str
     when: str
     after_end: bool
+    rrule: Union[str, list[str]]
+    before: str
     any_of: list[ScheduleAnyOfItem]
     start_at: str
     end_at: str
@@ -1582,6 +1595,7 @@ class _TakenAttemptOptional(TypedDict, total=False):
     labels: dict[str, str]
     traceparent: str
     inputs: dict[str, str]
+    event_time: str
     upstream: list[TakenAttemptUpstreamItem]
     heartbeat_timeout_ms: int
     steps: list[TakenAttemptStepsItem]
@@ -1849,6 +1863,7 @@ class _JobsOccurrencesResponseOccurrencesItemRequired(TypedDict):
 class _JobsOccurrencesResponseOccurrencesItemOptional(TypedDict, total=False):
     range_to: str
     range_count: int
+    event_time: str
 
 
 class JobsOccurrencesResponseOccurrencesItem(_JobsOccurrencesResponseOccurrencesItemRequired,

@@ -4,6 +4,8 @@
 // - Paused jobs are excluded. Runs that an overlap policy will skip are still counted, because such skips can't be predicted.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
+import { isSeriesJob } from "../../../jobs/events.ts";
+import { seriesOf } from "../../../planner/series.ts";
 import { withDays } from "../../../planner/calendars.ts";
 import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
@@ -28,6 +30,7 @@ const STEP_GROUPS = 128;
 /** A step follows up to `STEP_EDGES` dependency edges per job. A dependent job counts as `FOLLOWER_ROWS` extra rows of work. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
+const STEP_SERIES_TIMES = 2_048;
 const LARGEST = 256;
 
 /** Jobs that share a cron expression. `job` is one of them. `followers` counts their downstream jobs, and is part of `count`. */
@@ -89,6 +92,8 @@ export class ForecastBuilder {
   private largest: readonly ScheduleGroup[] = [];
   private playing: { readonly schedule: DueTimes; readonly count: number; readonly jitterMs: number; afterMs: number } | undefined;
   private played = 0;
+  private seriesTimes = 0;
+  private isCut = false;
   private stage: "rows" | "intervals" | "sizes" | "crons" = "rows";
 
   /** `spaces`, `queue` and `wanted` filter the jobs by namespace, queue and worker tags. */
@@ -119,7 +124,7 @@ export class ForecastBuilder {
   }
 
   result(): ComputedForecast {
-    const isWhole = this.sizes.length === 0 && this.playing === undefined && this.windows.isWhole;
+    const isWhole = this.sizes.length === 0 && this.playing === undefined && this.windows.isWhole && !this.isCut;
     const { fromMs, perMinute, largest, byMinute, steadyExample } = this;
     return { fromMs, perMinute, isWhole, largest, examples: byMinute, steadyExample };
   }
@@ -143,6 +148,7 @@ export class ForecastBuilder {
       const head = follows && heads !== undefined ? heads.of(job, STEP_EDGES) : 0;
       if (head === undefined) break;
       if (follows) end -= FOLLOWER_ROWS;
+      if (isSeriesJob(this.state, head || job)) end -= limits.rowsPerSeries;
       if (dueMs !== 0 && dueMs < untilMs) this.due(job, job);
       const isVisible = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
       if (isVisible && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
@@ -157,11 +163,26 @@ export class ForecastBuilder {
     const dueMs = jobs.dueAtMs[head] as number;
     const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
     const ref = jobs.schedule[head] as number;
+    if (isSeriesJob(this.state, head)) return this.addSeries(job, head);
     if (ref !== 0 && this.windows.simplyRepeats(head, schedules.value(ref))) return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
     else this.grouped(this.windows.numberOf(head), job, dueMs, head);
     // A cron job that is due in the forecast's first two minutes may simply run every minute, so don't use it as an example.
     if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
+  }
+
+  /** A series shares its schedule with no other job. Past the limit, only its next run counts. */
+  private addSeries(job: number, head: number): void {
+    const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
+    const series = this.seriesTimes < limits.forecastSeriesTimesMax ? seriesOf(this.state, head) : undefined;
+    let dueMs = this.state.jobs.dueAtMs[head] as number;
+    for (let left = STEP_SERIES_TIMES; dueMs !== 0 && dueMs < untilMs; left--, this.seriesTimes++) {
+      const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
+      this.add(minute, 1);
+      this.byMinute[minute] ||= job;
+      if (series === undefined || left === 0) return void (this.isCut = true);
+      dueMs = series.following(dueMs);
+    }
   }
 
   private add(minute: number, count: number): void {

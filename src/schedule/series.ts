@@ -1,0 +1,75 @@
+// Relates the due times of a series to its events (H61). A due time belongs to the first event at or after it that has no record. It is
+// that event's own time less `before`, or the moment when the job was set or resumed, if that is later.
+
+import { delayOf } from "../definition/jitter.ts";
+import type { EventSpan, ScheduleSpec } from "../definition/spec.ts";
+import { limits } from "../limits.ts";
+import { AheadOfEvents } from "./before.ts";
+import { countBetween, eventsOf, timezoneOf, type DueTimes } from "./schedule.ts";
+
+/** New zone data moves local times by less. */
+export const ZONE_SHIFT_MAX_MS = 6 * 3_600_000;
+
+export type Events = { readonly fromMs: number; readonly toMs: number; readonly count: number };
+
+export class Series implements DueTimes {
+  /** Those without a record. */
+  readonly events: DueTimes;
+  private readonly ahead: AheadOfEvents;
+  private readonly delayMs: number;
+  /** The due time in the job's row, the only one that can be later than its event's own. */
+  private readonly firstMs: number;
+
+  constructor(spec: ScheduleSpec, idHash: number, recorded: readonly EventSpan[], firstMs = 0) {
+    const { before = { days: 0, ms: 0 }, jitterMs = 0 } = spec.kind === "any" ? spec : {};
+    this.events = unrecorded(eventsOf(spec), recorded);
+    this.ahead = new AheadOfEvents(this.events, before, timezoneOf(spec));
+    this.delayMs = jitterMs === 0 ? 0 : delayOf(idHash, jitterMs);
+    this.firstMs = firstMs;
+  }
+
+  nextAfter(afterMs: number): number | undefined {
+    const eventMs = this.ahead.eventDueAfter(afterMs - this.delayMs);
+    return eventMs === undefined ? undefined : this.dueOf(eventMs);
+  }
+
+  dueOf(eventMs: number): number {
+    return this.ahead.dueOf(eventMs) + this.delayMs;
+  }
+
+  /** The first due time of a job that may run from `fromMs` on, or 0. */
+  firstFrom(fromMs: number): number {
+    const eventMs = this.events.nextAfter(fromMs - this.delayMs - 1);
+    return eventMs === undefined ? 0 : Math.max(fromMs, this.dueOf(eventMs));
+  }
+
+  /** A due time from older zone data, or from before a calendar changed, may have no event any more. It keeps the one that it had. */
+  eventOf(dueMs: number): number {
+    const ownMs = dueMs - this.delayMs;
+    const eventMs = dueMs === this.firstMs ? this.events.nextAfter(ownMs - 1) : this.ahead.eventDueAfter(ownMs - 1);
+    return eventMs === undefined || this.dueOf(eventMs) > dueMs + ZONE_SHIFT_MAX_MS ? this.ahead.eventOf(ownMs) : eventMs;
+  }
+
+  /** The due time after `dueMs`, or 0. It leaves a millisecond for the record of the other events that are due by then. */
+  following(dueMs: number): number {
+    return this.nextAfter(Math.max(dueMs + 1, this.dueOf(this.eventOf(dueMs)))) ?? 0;
+  }
+
+  /** The events after `afterMs` that come before the due time `nextDueMs`. If that is 0, all of them. */
+  between(afterMs: number, nextDueMs: number): Events | undefined {
+    const fromMs = this.events.nextAfter(afterMs);
+    const endMs = nextDueMs === 0 ? Number.POSITIVE_INFINITY : this.eventOf(nextDueMs);
+    if (fromMs === undefined || fromMs >= endMs) return undefined;
+    const { count, lastMs } = countBetween(this.events, fromMs, endMs - 1, limits.missedPerRangeMax + limits.eventsAheadMax);
+    return { fromMs, toMs: lastMs, count };
+  }
+}
+
+function unrecorded(events: DueTimes, recorded: readonly EventSpan[]): DueTimes {
+  const nextAfter = (afterMs: number): number | undefined => {
+    const eventMs = events.nextAfter(afterMs);
+    const span = recorded.find(([fromMs, toMs]) => eventMs !== undefined && fromMs <= eventMs && eventMs <= toMs);
+    return span === undefined ? eventMs : nextAfter(span[1]);
+  };
+  return recorded.length === 0 ? events : { nextAfter };
+}
