@@ -69,6 +69,28 @@ await test("a Django project works on PostgreSQL", async (t) => {
   await t.test("with a real node and workers", () => passes(["test_real"], database, env));
 });
 
+const SERVICES_TEST = `from types import SimpleNamespace
+from . import services
+
+class ServicesTest(TestCase):
+    def test_reminders_and_a_campaign(self):
+        ann, bob = (SimpleNamespace(id=name, email=name, timezone=zone) for name, zone in (("ann", "Asia/Tokyo"), ("bob", "UTC")))
+        rule = ["DTSTART:20270301T120000", "RRULE:FREQ=DAILY"]
+        events = [SimpleNamespace(id=each.id, owner=each, title="Lunch", rrule=rule, timezone=each.timezone) for each in (ann, bob)]
+        with test_pawl(now="2027-02-28T23:00:00Z") as pawl:
+            for event in events:
+                services.event_saved(event)
+            services.start_campaign("Spring", [ann, bob])
+            pawl.advance_to("2027-03-01T02:50:00Z")
+            services.stop_campaign("Spring")
+            services.account_deleted(ann)
+            pawl.advance_to("2027-03-02T11:49:00Z")
+            services.event_deleted(events[1])
+            pawl.advance("7d")
+        sent = [(each.subject, *each.to) for each in mail.outbox]
+        self.assertEqual(sent, [("Spring", "ann"), ("Lunch at 03:00 UTC", "ann"), ("Lunch at 12:00 UTC", "bob")])
+`;
+
 await test("the examples of the Django page work in a new project", async (t) => {
   if (!requires(t, django)) return;
   const folder = temporaryFolder(t);
@@ -79,7 +101,8 @@ await test("the examples of the Django page work in a new project", async (t) =>
     const path = text.slice(2, text.indexOf("\n"));
     appendFileSync(join(folder, path === "settings.py" ? "mysite" : "", path), text);
   }
-  assert.match(await run([python, "manage.py", "test"], folder), /Ran 1 test in .*\n\nOK\n/);
+  appendFileSync(join(folder, "shop", "tests.py"), SERVICES_TEST);
+  assert.match(await run([python, "manage.py", "test"], folder), /Ran 2 tests in .*\n\nOK\n/);
 });
 
 await test("a Django project works on SQLite", async (t) => {
