@@ -53,7 +53,7 @@ export const answerLimits = {
   previewSampleMax: 10,
   /** How many searches (by prefix, label or text) are cached, and how many parts of the job table can have cached matches. */
   searchesKeptMax: 64,
-  searchPartsKeptMax: 4_096,
+  searchPartsKeptMax: 16_384,
   searchMaxChars: 256,
   /** How many ids a wide search derives from its text and looks up before it scans, and how many of those jobs come first. */
   exactLookupsMax: 512,

@@ -12,9 +12,18 @@ import { includesDeleted } from "../../../jobs/views/jobscan.ts";
 import { isWithin, searchOf, type Search as Text } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
-/** The jobs that matched in one part of the table. Only the rows before `upTo` have been searched. */
-export type PartMatches = { readonly jobs: readonly number[]; readonly upTo: number };
-type CacheEntry = { readonly part: number; readonly jobs: number[]; upTo: number; readonly writes: number };
+/** The jobs that matched in one part of the table, 32 rows to a number. Only the rows before `upTo` have been searched. */
+export type PartMatches = { readonly bits: readonly number[]; readonly upTo: number };
+type CacheEntry = { readonly part: number; readonly bits: number[]; upTo: number; readonly writes: number };
+
+const WORDS = PART_ROWS / 32;
+
+/** The first row at or after `from` that has matched, or hasn't been searched. */
+export function nextCandidate(cached: PartMatches | undefined, from: number): number {
+  let job = from;
+  while (cached !== undefined && job < cached.upTo && ((cached.bits[(job >>> 5) % WORDS] as number) & (1 << job)) === 0) job++;
+  return job;
+}
 
 /** `scope` encodes all of the search's filters except its text. */
 type Search = { readonly number: number; readonly scope: string; readonly text: Text; readonly empty: Uint32Array };
@@ -107,8 +116,9 @@ export class SearchMatches {
     const cached = this.last;
     if (cached === undefined || cached.writes !== this.parts.defined[part]) return;
     cached.upTo = to;
-    if (isLast) cached.jobs.push(to - 1);
-    if (cached.jobs.length > 0 || partOf(to) === part) return;
+    const word = ((to - 1) >>> 5) % WORDS;
+    if (isLast) cached.bits[word] = (cached.bits[word] as number) | (1 << (to - 1));
+    if (partOf(to) === part || cached.bits.some((bits) => bits !== 0)) return;
     this.none(part);
     this.noted.forget(this.keyOf(part));
   }
@@ -117,7 +127,7 @@ export class SearchMatches {
     const known = this.noted.get(this.keyOf(part));
     if (known?.upTo === from && known.writes === this.parts.defined[part]) return known;
     if (from !== Math.max(1, part * PART_ROWS)) return undefined;
-    const cached = { part, jobs: [], upTo: from, writes: this.parts.defined[part] as number };
+    const cached = { part, bits: Array<number>(WORDS).fill(0), upTo: from, writes: this.parts.defined[part] as number };
     this.noted.add(this.keyOf(part), cached);
     return cached?.writes === this.parts.defined[part] ? cached : undefined;
   }

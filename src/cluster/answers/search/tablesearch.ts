@@ -13,7 +13,7 @@ import type { JobFilter, JobView } from "../../../jobs/views.ts";
 import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { hasLabels } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
-import { MatchCache, type SearchMatches, type PartMatches } from "./matchcache.ts";
+import { MatchCache, nextCandidate, type SearchMatches, type PartMatches } from "./matchcache.ts";
 import { requiredHashes, mayHaveTraits, NameIndex, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
 import { searchHashes } from "./textfilter.ts";
 
@@ -22,9 +22,10 @@ const STEP_PARTS = 128;
 /** If a table part has at most this many candidate rows, they are cheap enough to reread on every search. */
 const FEW_ROWS = 4;
 
-/** `lasting` checks only the columns that can't change unless the job is redefined. Its results can therefore be cached. */
-type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean; readonly lasting: JobScan };
+type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; readonly withPayloads: boolean };
 type Criteria = {
+  /** Checks only the columns that the cache's scope includes, and that can't change unless the job is redefined. */
+  readonly lasting: JobScan;
   readonly prefix: string;
   readonly filter: JobFilter;
   readonly hashes: NameHashes;
@@ -42,30 +43,33 @@ function cachesFor(parts: TableParts): SearchCaches {
   return caches;
 }
 
-function textCriteria(state: State, filter: JobFilter): TextCriteria | undefined {
+function textCriteria(filter: JobFilter): TextCriteria | undefined {
   if (filter.search === undefined) return undefined;
-  const { payloadsIn = [], namespaces, jobType, queue } = filter;
+  const { payloadsIn = [] } = filter;
   const search = searchOf(filter);
-  const lasting = new JobScan(state, { namespaces, jobType, queue, withDeleted: includesDeleted(filter) });
-  return { search, hashes: searchHashes(search), withPayloads: payloadsIn === "all" || payloadsIn.length > 0, lasting };
+  return { search, hashes: searchHashes(search), withPayloads: payloadsIn === "all" || payloadsIn.length > 0 };
 }
 
 export class TableSearch {
+  /** Whether the last step may have read any. */
+  readsDefinitions = false;
   private readonly state: State;
   private readonly scan: JobScan;
   private readonly wanted: Criteria | undefined;
   private at: number;
   private learning: FilterBuilder | undefined;
+  private cached: { readonly part: number; readonly writes: number; readonly matches: PartMatches } | undefined;
   /** The block of definitions being read. Later steps reuse it, unless a definition in that part of the table has changed. */
   private walk: { readonly part: number; readonly writes: number; readonly definitions: DefinitionWalk } | undefined;
 
   constructor(state: State, filter: JobFilter, from: number) {
-    const { prefix = "" } = filter;
-    const text = textCriteria(state, filter);
+    const { prefix = "", namespaces, jobType, queue } = filter;
+    const text = textCriteria(filter);
+    const lasting = new JobScan(state, { ...(text && { namespaces, jobType, queue }), withDeleted: includesDeleted(filter) });
     const isNamed = prefix !== "" || asksForTraits(filter) || text !== undefined;
     this.state = state;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) } : undefined;
+    this.wanted = isNamed ? { lasting, prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && this.learned.goOn(this.at);
   }
@@ -97,10 +101,6 @@ export class TableSearch {
     return this.at >= this.end;
   }
 
-  get readsDefinitions(): boolean {
-    return this.wanted !== undefined;
-  }
-
   /** Reads a job's definition without filling the cache that running jobs rely on. */
   definitionOf(job: number): Definition {
     return this.walkIn(partOf(job)).of(job);
@@ -118,6 +118,7 @@ export class TableSearch {
   }
 
   private byName(criteria: Criteria, end: number): number {
+    this.readsDefinitions = true;
     // Finish building the current part's filter before moving on.
     if (this.learning !== undefined) return this.learn(this.learning, criteria, partEnd(this.at, end));
     for (let passed = 0; passed < STEP_PARTS; passed++) {
@@ -140,11 +141,17 @@ export class TableSearch {
 
   /** Returns the next cached match in this part. If there is none, skips past the cached rows and returns 0. */
   private foundBefore({ found }: Criteria, until: number): number {
-    const cached = found.in(partOf(this.at));
+    const part = partOf(this.at);
+    const writes = this.state.jobs.parts.defined[part] as number;
+    const cached = this.cached?.part === part && this.cached.writes === writes ? this.cached.matches : found.in(part);
     if (cached === undefined || cached.upTo <= this.at) return 0;
-    const job = cached.jobs.find((each) => each >= this.at && this.scan.next(each, each + 1) === each) ?? 0;
-    this.at = job === 0 ? Math.min(cached.upTo, until) : job + 1;
-    return job;
+    const end = Math.min(cached.upTo, until);
+    let job = nextCandidate(cached, this.at);
+    while (job < end && this.scan.next(job, job + 1) !== job) job = nextCandidate(cached, job + 1);
+    this.at = Math.min(job + 1, end);
+    this.readsDefinitions = job >= end;
+    if (this.cached?.matches !== cached) this.cached = { part, writes, matches: cached };
+    return job < end ? job : 0;
   }
 
   private mayHave({ hashes, text, found }: Criteria): boolean {
@@ -157,13 +164,13 @@ export class TableSearch {
 
   /** Reads the definitions of rows that pass the column filters. */
   private read(criteria: Criteria, until: number): number {
-    const { text, found } = criteria;
+    const { lasting, text, found } = criteria;
     const part = partOf(this.at);
     const walk = this.walkIn(part);
     const candidates = found.candidatesIn(part);
     // Results can only be cached if no row was excluded for a transient reason, such as its status.
-    const scan = text === undefined || this.fitsFew(part, until) ? this.scan : text.lasting;
-    const isCacheable = scan === text?.lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
+    const scan = this.fitsFew(part, until) ? this.scan : lasting;
+    const isCacheable = scan === lasting || (text === undefined ? scan.isOfAll : scan.isLasting);
     for (let scanned = 0, bytes = 0; scanned < BLOCK_JOBS && bytes < limits.searchStepBytes; scanned++) {
       const from = this.at;
       const job = scan.next(nextCandidate(candidates, from), until);
@@ -211,11 +218,6 @@ export class TableSearch {
     }
     return 0;
   }
-}
-
-/** Returns the first row at or after `from` that a broader search hasn't ruled out. */
-function nextCandidate(cached: PartMatches | undefined, from: number): number {
-  return cached === undefined ? from : (cached.jobs.find((job) => job >= from) ?? Math.max(from, cached.upTo));
 }
 
 function bytesOf(definition: Definition | undefined): number {
