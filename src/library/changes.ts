@@ -1,5 +1,6 @@
 // The requests that create, replace and cancel jobs.
 
+import { clockHeaders } from "../base/clock-header.ts";
 import { JobBatches, type CreateReply } from "./batches.ts";
 import { hasCode } from "./errors.ts";
 import { COUNTED_FROM, type WireFields } from "./schedule-fields.ts";
@@ -85,7 +86,8 @@ export class JobChanges {
       .join("");
     const query = `?if_exists=${mode}${latest}${flags}${this.holdQuery}`;
     if (idempotencyKey === undefined) return this.batches.add(job, query, false);
-    return this.link.json({ method: "POST", path: `${API}/jobs${query}`, body: job, change: true, idempotencyKey });
+    const headers = clockHeaders(job[COUNTED_FROM]);
+    return this.link.json({ method: "POST", path: `${API}/jobs${query}`, body: job, headers, change: true, idempotencyKey });
   }
 
   /** Cancels a job. Returns false if the job doesn't exist or has already finished. */

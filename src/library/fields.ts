@@ -14,7 +14,7 @@ import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySetting
 // oxfmt-ignore
 export const SETTINGS: readonly (keyof JobSettings)[] = [
   "retry", "timeout", "heartbeatTimeout", "priority", "queue", "concurrencyKey", "maxConcurrent", "delivery", "overlap", "misfire", "tags",
-  "labels", "description", "owner", "rate", "burst", "keep", "largeValues",
+  "labels", "description", "owner", "rate", "burst", "keep", "largeValues", "expires",
 ];
 export const ONE_OFF_OPTIONS = ["key", "in", "at", "timezone", "traceparent", ...SETTINGS];
 export const ENQUEUE_OPTIONS = ["key", "in", ...SCHEDULE_OPTIONS, "traceparent", ...SETTINGS];

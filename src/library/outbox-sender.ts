@@ -18,6 +18,7 @@ import { orderKeyOf } from "./fields.ts";
 import { referenceOf } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { ascii, ERASURE_ROW, type Instructions } from "./outbox.ts";
+import { COUNTED_FROM } from "./schedule-fields.ts";
 import { isMailboxFull, sendSignal } from "./signals.ts";
 import type { OutboxDatabase, OutboxTotals } from "./types.ts";
 
@@ -34,7 +35,7 @@ const FAILURES_PER_WARNING = 30;
 const BLOCKED_ROWS_MAX = 3;
 // oxfmt-ignore
 const INSTRUCTIONS = [
-  "if_exists", "at_latest", "declare_type", "idempotency_key", "cancel", "running", "final", "restart", "keep_signals", "signal",
+  "if_exists", "at_latest", "declare_type", "idempotency_key", "cancel", "running", "final", "restart", "keep_signals", "signal", "due_now",
 ];
 
 export class OutboxSender {
@@ -199,7 +200,8 @@ export class OutboxSender {
     // A plain create doesn't touch a job that exists, not even its hold.
     if (mode === undefined) return (await changes.create(job)).status === "kept" && !isFollowed ? changes.release(id) : undefined;
     if (mode === "keep") return changes.keep(job, { declaresType: declaresType === true });
-    if (mode === "replace") return changes.replace(job, pawl as Instructions);
+    const clock = (pawl as Instructions).due_now === true && { [COUNTED_FROM]: this.link.system.wallMs() };
+    if (mode === "replace") return changes.replace({ ...job, ...clock }, pawl as Instructions);
     if (mode === "keep_unfinished") return changes.keepUnfinished(job, pawl as Instructions);
     throw invalid("pawl.if_exists", 'expected "keep" or "replace", or "keep_unfinished"');
   }

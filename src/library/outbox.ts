@@ -12,7 +12,7 @@ import { randomId } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import { cancelFlags, idFor, prepareJob, prepareSet } from "./prepare.ts";
 import type { OutboxEraser } from "./retention-types.ts";
-import { asWrittenAt } from "./schedule-fields.ts";
+import { asWrittenAt, expiresFromNow } from "./schedule-fields.ts";
 import { prepareSignal, type SignalBody } from "./signals.ts";
 import type { EnqueueOptions, JobDefinition, JobOutbox, JobReference, OutboxTransaction } from "./types.ts";
 import type { SignalSender } from "./workflow-types.ts";
@@ -24,6 +24,8 @@ export type Instructions = ReplaceParameters & {
   readonly running?: boolean;
   readonly final?: boolean;
   readonly signal?: boolean;
+  /** Its time is only that of the row, so it runs even if the job has just run for that time (H28m). */
+  readonly due_now?: boolean;
 };
 
 /** How the `job_id` of an erasure's row begins. No job's id has a slash. */
@@ -64,7 +66,10 @@ export function outboxOn(link: ClusterLink, transaction: OutboxTransaction): Job
     async set(definition, payload, options, ...more: unknown[]) {
       checkNoMore("set", more);
       const preparing = prepareSet(link, definition, payload, options);
-      return write(preparing, ({ job, parameters }) => [job, { if_exists: "replace", ...parameters, idempotency_key: rowKey() }]);
+      return write(preparing, ({ job, parameters }) => {
+        const isNow = expiresFromNow(job) && { due_now: true };
+        return [job, { if_exists: "replace", ...parameters, ...isNow, idempotency_key: rowKey() }];
+      });
     },
     async signal(...given: readonly unknown[]) {
       const { to, isRun, body } = prepareSignal(link, given);

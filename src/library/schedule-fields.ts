@@ -73,11 +73,15 @@ export function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
   return { schedule: converted(SCHEDULE, options, "") };
 }
 
+export function expiresFromNow({ schedule, schedule_time: time, expires }: WireFields): boolean {
+  return expires !== undefined && (schedule ?? time) === undefined;
+}
+
 /** For an outbox row, which may be sent long after it was written. */
 export function asWrittenAt<Job extends WireFields>(job: Job, nowMs: number): Job {
-  const { schedule, schedule_time: time, expires } = job;
+  const { schedule } = job;
   const now = new Date(nowMs).toISOString();
-  if (!isObject(schedule)) return expires !== undefined && time === undefined ? { ...job, schedule_time: now } : job;
+  if (!isObject(schedule)) return expiresFromNow(job) ? { ...job, schedule_time: now } : job;
   return (schedule["rrule"] ?? schedule["before"]) === undefined ? job : { ...job, schedule: { ...schedule, as_of: now } };
 }
 

@@ -1,9 +1,10 @@
 // Both libraries take every field of the API's schedules, and send it as the API reads it.
 
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
 import { schedule } from "../../src/api/schemas.ts";
-import { defineJob, type EnqueueOptions } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow, jobItem, type EnqueueOptions } from "../../src/library/index.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { needsPython, runPython } from "../python/python.ts";
 import { Scripted } from "./support.ts";
@@ -70,4 +71,78 @@ test("options that would mean something else are refused before an outbox's tran
     ["asOf", { key: 1, cron: "* * * * *", asOf: now } as never],
   ];
   for (const [field, options] of cases) await assert.rejects(outbox.enqueue(job, undefined, options), { code: "invalid", field });
+});
+
+const rrule = ["DTSTART:20270301T090000", "RRULE:FREQ=WEEKLY;COUNT=2"];
+
+async function reminding() {
+  const ran: string[] = [];
+  const remind = defineJob("remind", { run: (name: string) => (ran.push(`${name} ${pawl.now().toISOString().slice(5, 16)}`), name) });
+  const pawl = await testPawl({ jobs: [remind], now });
+  const database = new DatabaseSync(":memory:");
+  database.exec("CREATE TABLE pawl_outbox (id INTEGER PRIMARY KEY, job_id TEXT, job TEXT, error TEXT)");
+  return { pawl, remind, ran, outbox: pawl.outbox(database), send: () => pawl.sendOutbox(database, { once: true }) };
+}
+
+test("a series and an event run ahead of their times, and a day before isn't 24 hours", async () => {
+  const { pawl, remind, ran } = await reminding();
+  const declare = () => pawl.setSchedules("all", [{ job: remind, payload: "declared", rrule: rrule.join("\n"), timezone }]);
+  const series = await pawl.set(remind, "series", { key: 1, rrule, timezone, before: "10m" });
+  await declare();
+  const event = { at: "2027-03-28T09:00", timezone };
+  const day = await pawl.enqueue(remind, "day", { key: 2, ...event, before: "1d" });
+  await pawl.enqueue(remind, "hours", { ...event, before: "24h" });
+  await pawl.advance("30d");
+  const weekly = ["03-01", "03-08"].flatMap((date) => [`series ${date}T07:50`, `declared ${date}T08:00`]);
+  assert.deepEqual(ran.splice(0), [...weekly, "hours 03-27T07:00", "day 03-27T08:00"]);
+  assert.deepEqual([await series.result(), await day.result(), (await declare()).status], ["series", "day", "unchanged"]);
+  await assert.rejects(pawl.enqueue(remind, "past", { ...event, before: "1d" }), { code: "unprocessable" });
+  await assert.rejects((await pawl.set(remind, "past", { key: 3, ...event, before: "1d" })).result(), {
+    name: "JobFailed",
+    status: "skipped",
+  });
+  for (let saves = 0; saves < 2; saves++) await (await pawl.set(remind, "local", { key: 4, ...event })).result();
+  const again = await pawl.set(remind, "edited", { key: 2, ...event, before: "1d" });
+  assert.deepEqual([await again.result(), ran.length], ["day", 1]);
+});
+
+test("result() rejects for a run that expires, also an item's or a child's", async () => {
+  const unserved = defineJob("unserved", { expires: "10m" });
+  const failing = defineJob("failing", { expires: "10m", retry: { delay: "1h", maxDelay: "1h" }, run: () => assert.fail("no line") });
+  const parent = defineWorkflow("parent", { run: (_: void, { call }) => call("child", unserved, undefined, { expires: "1m" }) });
+  await using pawl = await testPawl({ jobs: [failing, parent], now });
+  const { items } = await pawl.enqueueMany(defineJob("idle"), [undefined, jobItem(undefined, { key: 1 })], { expires: "1m" });
+  const missed = [await pawl.enqueue(unserved), await pawl.set(unserved, undefined, { key: 1 }), ...items];
+  missed.push(await pawl.set(unserved, undefined, { key: 2, at: "2027-03-01T00:05:00Z", before: "1m" }));
+  const [failed, caller] = [await pawl.enqueue(failing), await pawl.enqueue(parent)];
+  await pawl.advance("2m");
+  await assert.rejects(caller.result(), /ended as missed/);
+  await pawl.advance("15m");
+  for (const each of missed) await assert.rejects(each.result(), { name: "JobFailed", status: "missed" });
+  await assert.rejects(failed.result(), { status: "failed", message: /no line/ });
+});
+
+test("a stopped outbox loses no occurrence, and its rows expire from when they were written", async () => {
+  const { pawl, remind, ran, outbox, send } = await reminding();
+  await outbox.set(remind, "series", { key: 1, rrule, timezone });
+  await outbox.enqueue(remind, "event", { at: "2027-03-01T09:00", timezone, before: "10m" });
+  const late = [await outbox.enqueue(remind, "late", { expires: "1h" }), await outbox.set(remind, "late", { key: 2, expires: "1h" })];
+  late.push(await outbox.signal(defineJob<string>("remind", { expires: "1h" }), 3, "topic", 1, { start: "late" }));
+  await outbox.enqueue(remind, "patient", { expires: "1d" });
+  await pawl.advance("9h");
+  assert.deepEqual(await send(), { sent: 6, refused: 0 });
+  await pawl.advance("1s");
+  assert.deepEqual(ran.splice(0).sort(), ["event 03-01T09:00", "patient 03-01T09:00", "series 03-01T09:00"]);
+  for (const each of late) await assert.rejects(pawl.result(each, { timeout: "1s" }), { status: "missed" });
+});
+
+test("each set through an outbox runs, even if it expires and has the time of the one before", async () => {
+  const { pawl, remind, ran, outbox, send } = await reminding();
+  for (const name of ["first", "second"]) {
+    await outbox.set(remind, name, { key: 1, expires: "1h" });
+    await send();
+    await pawl.advance();
+  }
+  await pawl.advance("1s");
+  assert.equal(ran.length, 2);
 });

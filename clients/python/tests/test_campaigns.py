@@ -1,6 +1,7 @@
 """Schedules with all their fields, items with their own keys, times and labels, and sets of jobs by label. They run on the test clock."""
 
 import json
+import sqlite3
 import unittest
 from datetime import datetime, timedelta, timezone
 
@@ -54,6 +55,40 @@ class CampaignsTest(unittest.TestCase):
         for before in timedelta(days=1), "1d", "24h", 86_400, timedelta(hours=25):
             self.jobs.outbox(rows.append).enqueue(self.notify, 1, at=NOW, before=before)
         self.assertEqual([json.loads(row["job"])["schedule"]["before"] for row in rows], ["P1D", "1d", "24h", "PT86400S", "PT90000S"])
+
+    def test_a_series_runs_ahead_of_its_events_and_a_stopped_outbox_loses_none(self):
+        rows = []
+        day = self.jobs.enqueue(self.notify, 1, at=datetime(2027, 3, 28, 9), timezone=BERLIN, before=timedelta(days=1))
+        calls = self.jobs.outbox(rows.append)
+        calls.set(self.notify, 2, key=2, rrule=["DTSTART:20270301T090000", "RRULE:FREQ=WEEKLY;COUNT=2"], timezone=BERLIN, before="10m")
+        calls.set(self.notify, 3, key=3, expires="1h")
+        self.jobs.advance("9h")
+        database = sqlite3.connect(":memory:", check_same_thread=False)
+        self.addCleanup(database.close)
+        database.execute("CREATE TABLE pawl_outbox (id INTEGER PRIMARY KEY, job_id TEXT, job TEXT, error TEXT)")
+        database.executemany("INSERT INTO pawl_outbox (job_id, job) VALUES (:job_id, :job)", rows)
+        calls = self.jobs.outbox(database)
+        for user in 4, 5:
+            calls.set(self.notify, user, key=4, expires="1h")
+            self.jobs.advance()
+        self.jobs.advance("30d")
+        self.assertEqual(sorted(self.sent), ["1 27 08:00", "2 01 09:00", "2 08 07:50", "4 01 09:00", "5 01 09:00"])
+        self.assertIsNone(day.result())
+        self.assertRaisesRegex(pawl.JobFailed, "expired", self.jobs.result, "default:notify:3")
+
+    def test_a_run_that_expires_has_no_result(self):
+        idle = pawl.define_job("idle", input=int, expires=timedelta(minutes=10))
+        parent = pawl.define_workflow("parent")(lambda _, attempt: attempt.call("child", idle, 1, expires=60))
+        with TestPawl([parent], now=NOW) as jobs:
+            missed = [jobs.enqueue(idle, 1), jobs.set(idle, 1, key=1), *jobs.enqueue_many(idle, [1, 2], expires="1m").items]
+            ended = [*missed, jobs.enqueue(parent), jobs.set(idle, 1, key=2, at="2027-02-01T00:00:00Z", before="1h")]
+            jobs.advance("11m")
+            statuses = []
+            for job in ended:
+                with self.assertRaises(pawl.JobFailed) as raised:
+                    job.result()
+                statuses.append(raised.exception.status)
+        self.assertEqual(statuses, [*["missed"] * 4, "failed", "skipped"])
 
     def test_each_item_has_its_own_key_time_and_labels(self):
         self.assertEqual(self.submit(), ["submitted"] * 3)

@@ -28,8 +28,8 @@ from ._job_set import JobSet
 from ._lanes import Lanes
 from ._lazy import LazyClient
 from ._options import (
-    ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, RECURRING, as_written_at, default_cap_seconds, is_recurring, is_unique, iso_duration, merge, queue_in,
-    setting_fields, time_fields, traceparent_of,
+    ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, RECURRING, as_written_at, default_cap_seconds, expires_from_now, is_recurring, is_unique, iso_duration,
+    merge, queue_in, setting_fields, time_fields, traceparent_of,
 )
 from ._queues import QueueHandle
 from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, read_output, result_of, wait_for_outcome
@@ -600,6 +600,8 @@ class JobOutbox:
         latest = _latest(built, at_latest) or UNSET
         once = f"{self._stamp()}-{new_id()}"
         flags = {"restart": restart or UNSET, "keep_signals": keep_signals if restart and keep_signals is not None else keep_signals or UNSET}
+        # Its time is only that of the row, so it runs even if the job has just run for that time.
+        flags["due_now"] = expires_from_now(built) or UNSET
         return self._write(built, if_exists="replace", at_latest=latest, declare_type=True, **flags, idempotency_key=once)
 
     def cancel(self, job: AnyJob, key: Key, *, running: bool = False, final: bool = False) -> None:

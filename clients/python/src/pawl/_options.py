@@ -175,12 +175,16 @@ def _time_text(time: object, field: str, options: Mapping[str, Any]) -> str:
     raise invalid(field, f"must be a datetime with a time zone, or a local one with timezone, or use in_ for a delay; got {time!r}")
 
 
+def expires_from_now(job: Mapping[str, Any]) -> bool:
+    return "expires" in job and "schedule" not in job and "schedule_time" not in job
+
+
 def as_written_at(job: dict[str, Any], now: datetime) -> dict[str, Any]:
     """For an outbox row, which may be sent long after it was written. A signal's row has its job in `start`."""
     if "start" in job:
         return {**job, "start": as_written_at(job["start"], now)}
     if (schedule := job.get("schedule")) is None:
-        return {"schedule_time": instant(now), **job} if "expires" in job else job
+        return {**job, "schedule_time": instant(now)} if expires_from_now(job) else job
     return {**job, "schedule": {**schedule, "as_of": instant(now)}} if "rrule" in schedule or "before" in schedule else job
 
 

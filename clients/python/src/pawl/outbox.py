@@ -23,12 +23,14 @@ import threading
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from datetime import datetime, timezone
 from typing import Any, NamedTuple, cast
 
 from ._caller import TRANSIENT, backoff, json_body
 from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._databases import connector
+from ._delays import counted_from
 from ._erasures import ERASURE_ROW, Erasure, ErasureIncomplete, checked_label
 from ._errors import PawlError, Rejected
 from ._job import with_time
@@ -45,7 +47,7 @@ BLOCKED_ROWS_MAX = 3
 _TEMPORARY = TRANSIENT | {"capacity", "disk_full", "upgrade_pending", "unauthorized", "config", "internal", "io"}
 _INSTRUCTIONS = {
     "if_exists": str, "at_latest": str, "declare_type": bool, "idempotency_key": str, "cancel": bool, "running": bool, "restart": bool,
-    "keep_signals": bool, "signal": bool, "final": bool,
+    "keep_signals": bool, "signal": bool, "final": bool, "due_now": bool,
 }
 # A repeat of these could run a job again, so their rows have an idempotency key.
 _REPLACING = ("replace", "keep_unfinished")
@@ -302,6 +304,8 @@ class Sender:
             if change.action in _REPLACING:
                 latest, restart = change.instructions.get("at_latest"), change.instructions.get("restart", False)
                 keeps_signals = change.instructions.get("keep_signals")
+                if change.instructions.get("due_now") and isinstance(time := change.job.get("schedule_time"), str):
+                    counted_from(datetime.now(timezone.utc), time)
                 changes.replace(json_body(change.job), latest, key, declares, restart, change.action, keeps_signals)
             elif change.action == "signal":
                 fields = {name: value for name, value in change.job.items() if name != "job_id"}

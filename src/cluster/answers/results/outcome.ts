@@ -4,7 +4,7 @@
 
 import { DAY_MS } from "../../../base/duration.ts";
 import { executionId } from "../../../base/token.ts";
-import type { SpecSettings } from "../../../definition/spec.ts";
+import { isSeries, type SpecSettings } from "../../../definition/spec.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { ending, origin } from "../../../jobs/apply/executions.ts";
 import { settingsOf, type Definition } from "../../../jobs/definition.ts";
@@ -94,7 +94,7 @@ export class OutcomeFinder {
   }
 
   private *firstRunAfter(job: FoundJob, receipt: Receipt): OutcomeSearch {
-    if (job.lastAtMs <= receipt.afterMs) return withoutRun(job);
+    if (job.lastAtMs <= receipt.afterMs) return yield* this.withoutOwnRun(job);
     // Runs are visited newest first, so a redrive comes before the run that it repeats.
     const redrives = new Map<number, Run>();
     let first: Run | undefined;
@@ -115,7 +115,12 @@ export class OutcomeFinder {
       ordinal = record.previous;
       yield;
     }
-    return first === undefined ? withoutRun(job) : this.describe(job, first);
+    return first === undefined ? yield* this.withoutOwnRun(job) : this.describe(job, first);
+  }
+
+  /** A set of a series starts nothing if its events have all run or passed, so it ends as the last of them did. */
+  private *withoutOwnRun(job: FoundJob): OutcomeSearch {
+    return job.isOver && job.status !== "cancelled" && isSeries(job.spec.schedule) ? yield* this.newestRun(job) : withoutRun(job);
   }
 
   /**

@@ -69,7 +69,9 @@ export class TableSearch {
     const isNamed = prefix !== "" || asksForTraits(filter) || text !== undefined;
     this.state = state;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed ? { lasting, prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) } : undefined;
+    this.wanted = isNamed
+      ? { lasting, prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) }
+      : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && this.learned.goOn(this.at);
   }
