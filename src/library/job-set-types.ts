@@ -167,8 +167,8 @@ type RedriveSettings = {
 /** What `pawl.jobs` returns. A change goes through the jobs that exist when it begins, and goes on even if your process exits. */
 export type JobSet<Payload = unknown> = {
   /**
-   * Exact. `{ completed: true }` adds the completed jobs that haven't expired. With a `status`, the other counts are 0. Without `labels` or
-   * `error`, it is cheap enough to call every second.
+   * Exact. `{ completed: true }` adds the completed jobs that haven't expired. With a `status`, the other counts are 0. The first count of
+   * a label reads all its jobs, and later ones are cheap enough to call every second.
    */
   counts(
     options?: (ListFilter & { readonly completed?: boolean | undefined }) | Ignored,

@@ -54,6 +54,9 @@ export const answerLimits = {
   /** How many searches (by prefix, label or text) are cached, and how many parts of the job table can have cached matches. */
   searchesKeptMax: 64,
   searchPartsKeptMax: 16_384,
+  /** How many blocks of 1,024 finished jobs can have cached counts by label, and for how many filters each. */
+  countedBlocksKeptMax: 16_384,
+  countedFiltersKeptMax: 8,
   searchMaxChars: 256,
   /** How many ids a wide search derives from its text and looks up before it scans, and how many of those jobs come first. */
   exactLookupsMax: 512,

@@ -53,3 +53,11 @@ test("a list of labels doesn't pass for one that no job has", async (t) => {
   const { env } = await fakeServer(t, { "POST /api/v1/erasures": () => ({ body: nothing }) });
   assert.equal((await ranWith(["job", "erase", "--label", "user=42,shop=eu"], { env })).code, 2);
 });
+
+test("--cancel waits for a running attempt, and ends with a pass that finds nothing", async (t) => {
+  const pages = [{ refused: [{ ...unfinished, reason: "still_running" }] }, { erased: ["a"], erasure_id: 7 }, { erased: ["added"] }, {}];
+  const { env } = await fakeServer(t, { "POST /api/v1/erasures": () => ({ body: { ...nothing, ...pages.shift() } }) });
+  const { code, stdout, stderr } = await ranWith(["job", "erase", "--label", "user=42", "--cancel"], { env });
+  assert.deepEqual([code, stderr, pages], [0, "waiting for a\n", []]);
+  assert.match(stdout, /^erased 2 jobs\nmembers wipe/);
+});

@@ -117,13 +117,58 @@ test("H42: counts takes the filters of list, and agrees with it, even if a scan 
       assert.deepEqual([status, counts[status], Object.values(counts).reduce((sum, count) => sum + count)], [status, length, length]);
     }
   }
+  t.mock.property(limits, "pageMax", 1 as never);
+  assert.deepEqual(await pawl.jobs().counts({ labels, completed: true }), one);
   const failed = async (filter: object): Promise<number> => (await pawl.jobs().counts({ status: "failed", ...filter })).failed;
   assert.deepEqual(
     [await failed({ error: "PHONE" }), await failed({ error: "phone", labels }), await failed({ error: "busy" })],
     [2, 1, 0],
   );
+  t.mock.restoreAll();
   await assert.rejects(pawl.jobs().counts({ labels: undefined } as never), { field: "labels" });
   await pawl.jobs().cancel({ labels });
   const ended = await pawl.jobs().counts({ labels, status: "cancelled", completed: true });
   assert.deepEqual([(await pawl.jobs().counts({ labels })).running, ended.completed], [1, 2]);
+});
+
+test("H42: the cached counts of a label's finished jobs follow new runs, erasures and keep", async (t) => {
+  const { pawl, notify } = await started();
+  const finished = async (): Promise<unknown> => {
+    const listed = (status: JobSetStatus): Promise<unknown[]> => Array.fromAsync(pawl.jobs().list({ labels, status }));
+    const { completed, cancelled } = await pawl.jobs().counts({ labels, status: "cancelled", completed: true });
+    assert.deepEqual([completed, cancelled], [(await listed("completed")).length, (await listed("cancelled")).length]);
+    return [completed, cancelled];
+  };
+  const run = async (keys: readonly number[], options: object = {}): Promise<void> => {
+    await pawl.enqueueMany(
+      notify,
+      keys.map((key) => jobItem(1, { key })),
+      { labels, ...options },
+    );
+    await pawl.advance("10m");
+  };
+  await run([1, 2, 3]);
+  await run([4], { keep: { completed: "1h" } });
+  await run([5, 6], { in: "1d" });
+  await pawl.jobs().cancel({ labels });
+  await pawl.advance("10m");
+  assert.deepEqual(
+    [await finished(), await finished()],
+    [
+      [4, 2],
+      [4, 2],
+    ],
+  );
+  await pawl.set(notify, 1, { key: 1, in: "1m" });
+  assert.deepEqual(await finished(), [3, 2]);
+  await pawl.advance("10m");
+  assert.deepEqual(await finished(), [4, 2]);
+  for (const key of [2, 5]) await pawl.erase(notify, key);
+  assert.deepEqual(await finished(), [3, 1]);
+  for (let hours = 1; hours < 8; hours++) await pawl.enqueue(notify, 0, { in: `${hours}h` });
+  await pawl.advance("8h");
+  assert.deepEqual(await finished(), [2, 1]);
+  await run([7]);
+  t.mock.property(limits, "surveySpendMs", 0 as never);
+  assert.deepEqual(await finished(), [3, 1]);
 });

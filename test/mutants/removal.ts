@@ -4,6 +4,7 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const stateTest = "test/jobs/removal.test.ts";
 const filing = "test/jobs/filing.test.ts";
+const outbox = "test/library/outbox.test.ts";
 const library = "test/library/erasure.test.ts";
 
 export const removal: readonly Mutant[] = [
@@ -64,8 +65,23 @@ export const removal: readonly Mutant[] = [
   }),
   mutant("H50f", "an erasure that leaves data succeeds", library, {
     file: "src/library/erasures.ts",
-    find: "gaps.length > 0 && !options.dryRun",
+    find: "gaps.length > 0 && !outcome.dry_run",
     put: "false",
+  }),
+  mutant("H50i", "an erasure's row overtakes an earlier row of that person", outbox, {
+    file: "src/library/outbox-sender.ts",
+    find: "if (earlier.length > 0) await pass({ dry_run: true });",
+    put: "",
+  }),
+  mutant("H50i", "a person's later row overtakes their erasure", outbox, {
+    file: "src/library/deferred-rows.ts",
+    find: "isErased || ",
+    put: "",
+  }),
+  mutant("H50i", "an erasure's row shares its round with later rows", outbox, {
+    file: "src/library/outbox-sender.ts",
+    find: "if (isErasure) return [...rows.values()];",
+    put: "",
   }),
   mutant("H50g", "an erasure takes a dead letter with stored steps", library, {
     file: "src/cluster/answers/erasure-plans.ts",

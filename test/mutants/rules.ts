@@ -57,7 +57,7 @@ export const timelines: readonly string[] = [
   ...lettered("H47", "g"),
   ...lettered("H48", "g"),
   ...lettered("H49", "i"),
-  ...lettered("H50", "h"),
+  ...lettered("H50", "i"),
   ...lettered("H51", "e"),
   ...lettered("H52", "d"),
   ...lettered("H54", "c"),

@@ -6,6 +6,11 @@ const model = "test/cluster/textsearch.test.ts";
 const surveys = "test/cluster/surveys.test.ts";
 
 export const searching: readonly Mutant[] = [
+  mutant("H42e", "a label's cached count keeps a job that was set again", "test/library/campaigns.test.ts", {
+    file: "src/jobs/tables/ended-counts.ts",
+    find: "if (change < 0) this.onRemoval?.(row);",
+    put: "",
+  }),
   mutant("H22e", "an operation ignores its search", model, {
     file: "src/cluster/answers/search/jobselector.ts",
     find: " ...searchBy(search, rights, operation.byWords),",

@@ -96,25 +96,32 @@ async function countStatuses(backend: Backend, reader: Reader, query: Static<typ
   const add = (more: StatusCounts = {}, names = wanted): void =>
     names.forEach((name) => (counts[name] = (counts[name] ?? 0) + (more[name] ?? 0)));
   const isKept = filter.label === undefined;
-  let next: string | undefined;
-  if (finished.length > 0 || (!isKept && unfinished.length > 0)) {
+  const reply = (next?: string): Result => ({
+    body: { ...counts, complete: !next, cursor: next && [...Object.values(counts), next].join(".") },
+  });
+  const lettersCursor = position?.startsWith(AT_LETTERS) === true ? position.slice(AT_LETTERS.length) : undefined;
+  if (lettersCursor === undefined && (finished.length > 0 || (!isKept && unfinished.length > 0))) {
     const question = { kind: "job_counts", filter, byStatus: finished.length > 0 ? "all" : "unfinished", cursor: position } as const;
     const { answer } = await read<"job_counts">(backend, reader, question, consistency);
     add(answer.byStatus, isKept ? finished : wanted);
-    next = answer.cursor && [...Object.values(counts), answer.cursor].join(".");
+    if (answer.cursor !== undefined) return reply(answer.cursor);
   }
   const { namespaces, jobType, queue } = filter;
   const place = { ...(namespaces && { namespaces }), ...(jobType && { jobType }), ...(queue && { queue }) };
-  if (next === undefined && isKept && wanted.some((each) => !isFinished(each))) {
-    const { types } = (await read(backend, reader, { kind: "job_types", ...place }, consistency)).answer;
-    for (const { completed: _, ...type } of types) add({ ...type, waiting: type.due + type.queued });
-  }
-  if (next === undefined && wanted.includes("failed") && (!isKept || error !== undefined)) {
-    const letters = { ...byJob(selection), namespace: selection.namespace, ...place, error };
-    counts.failed = (await read(backend, reader, { kind: "failures", filter: letters }, consistency)).answer.matching;
-  }
-  return { body: { ...counts, complete: next === undefined, cursor: next } };
+  const readsLetters = wanted.includes("failed") && (!isKept || error !== undefined);
+  const kept =
+    isKept && lettersCursor === undefined ? wanted.filter((each) => (each === "failed" ? !readsLetters : !isFinished(each))) : [];
+  const { types = [] } = kept.length === 0 ? {} : (await read(backend, reader, { kind: "job_types", ...place }, consistency)).answer;
+  for (const { completed: _, ...type } of types) add({ ...type, waiting: type.due + type.queued }, kept);
+  if (!readsLetters) return reply();
+  const letters = { ...byJob(selection), namespace: selection.namespace, ...place, error };
+  const question = { kind: "dead_letters", filter: letters, limit: limits.pageMax, cursor: lettersCursor } as const;
+  const { page } = (await read<"dead_letters">(backend, reader, question, consistency)).answer;
+  add({ failed: page.items.length });
+  return reply(page.cursor && AT_LETTERS + page.cursor);
 }
+
+const AT_LETTERS = "d:";
 
 function isFinished(status: ListedStatus): status is "completed" | "cancelled" {
   return status === "completed" || status === "cancelled";

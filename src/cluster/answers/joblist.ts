@@ -61,6 +61,8 @@ export type JobSink = {
   readonly skipsLater?: true;
   /** Ends before the rows of archived jobs. */
   readonly skipsArchived?: boolean;
+  /** Goes through the archived jobs in an order of its own. `take` passes on those that fit. The span has no record up to `ordinal`. */
+  readonly archived?: ((after: string, take: (ended: Ended) => boolean, ordinal: number) => Promise<string | undefined>) | undefined;
   /** How many more jobs a page takes. If absent, there is no limit, and finished jobs come without their last run. */
   readonly room?: () => number;
 };
@@ -278,6 +280,7 @@ export class JobList {
       if (this.namedIn(span, ended.ordinal) === "") this.addIfFits(ended, filter, sink);
       return isFull(sink);
     };
+    if (sink.archived !== undefined) return sink.archived(after, take, span.from - 1);
     const lookup = await lookUp(this.state, read, filter, sink.room?.() ?? Number.POSITIVE_INFINITY);
     if (lookup !== undefined) read.leftMs = Math.max(0, read.leftMs) + limits.lookupSpendMs;
     if (lookup?.ids !== undefined) return this.among(read, lookup.ids.filter((id) => id > after && id.startsWith(prefix)), take);

@@ -20,6 +20,8 @@ const RECOUNT = "recount";
 
 export class EndedCounts {
   total = 0;
+  /** Tells a reader's cache of each row that goes or changes. */
+  onRemoval: ((row: Ended) => void) | undefined;
   recount: Recount = { from: 0, to: 0, day: -1 };
   private readonly counters = new Map<string, Counter>();
   /** The names that this entry has changed, and whether each has a row. */
@@ -47,6 +49,7 @@ export class EndedCounts {
   }
 
   add(row: Ended, change: 1 | -1): void {
+    if (change < 0) this.onRemoval?.(row);
     if (row.place === undefined || (row.place >= this.recount.from && row.place < this.recount.to)) return;
     const name = nameOf(row);
     const known = this.counters.get(name);

@@ -126,7 +126,7 @@ class JobSet(Generic[P]):
     ) -> JobSetCounts:
         """Exact. `completed` adds the completed jobs that haven't expired. With a `status`, the other counts are 0.
 
-        Without `labels` or `error`, it is cheap enough to call every second.
+        The first count of a label reads all its jobs, and later ones are cheap enough to call every second.
         """
         given = _list_filter(status, labels, error, id)
         wanted = dict.fromkeys([*(COUNTED if status is UNSET else [status]), *(["completed"] if completed else [])])

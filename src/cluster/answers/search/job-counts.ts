@@ -16,6 +16,7 @@ import type { Owners } from "../owners.ts";
 import type { Read } from "../slices.ts";
 import type { TableCounts } from "../stats/table-counts.ts";
 import type { HistoryReader } from "../stores.ts";
+import { countByLabel } from "./label-counts.ts";
 
 export type JobCountSources = {
   readonly state: State;
@@ -178,9 +179,18 @@ function scanTable(counting: Counting, cursor: string, passed: Uint8Array): Prom
 
 /** A cancellation may leave no record, so only its time tells that it came after `asOfMs`. */
 async function scanFinished(counting: Counting, cursor: string, asOfMs: number): Promise<string | undefined> {
-  const { state, jobs, read, filter } = counting;
+  const { state, jobs, read, filter, byStatus } = counting;
+  const counts = byStatus && Object.assign(byStatus, { completed: byStatus.completed ?? 0, cancelled: byStatus.cancelled ?? 0 });
+  const isIndexed = filter.label !== undefined && state.segments.unplaced === 0;
   const next = await jobs.scan(read, filter, cursor, {
     active: () => undefined,
+    archived:
+      counts === undefined || !isIndexed
+        ? undefined
+        : async (after, take, ordinal) => {
+            const count = { state, read, filter, counts, take, settled: { ordinal, endedAtMs: asOfMs } };
+            return (await countByLabel(count, Number(after) || 0))?.toString();
+          },
     ended: ({ status, endedAtMs = 0 }) => {
       // A time ahead of the clock is from before the clock was set back.
       if (status !== "cancelled" || endedAtMs <= asOfMs || endedAtMs > state.clockMs) addFinished(counting, { status });
