@@ -31,16 +31,28 @@ function floating(localMs: number): Temporal.ZonedDateTime {
 
 /** The search is bounded by `untilMs`, so the library's own limits, which throw, are out of reach. */
 function expander({ startMs, parts }: Recurrence, untilMs?: number): RRuleTemporal {
-  return new RRuleTemporal({
-    rruleString: partsText(parts),
-    dtstart: floating(startMs),
-    ...(untilMs !== undefined && { until: floating(untilMs) }),
-    tzid: "UTC",
-    strict: true,
-    cache: false,
-    maxIterations: Number.MAX_SAFE_INTEGER,
-    maxCandidateEvaluations: Number.MAX_SAFE_INTEGER,
-  });
+  try {
+    return new RRuleTemporal({
+      rruleString: partsText(parts),
+      dtstart: floating(startMs),
+      ...(untilMs !== undefined && { until: floating(untilMs) }),
+      tzid: "UTC",
+      strict: true,
+      cache: false,
+      maxIterations: Number.MAX_SAFE_INTEGER,
+      maxCandidateEvaluations: Number.MAX_SAFE_INTEGER,
+    });
+  } catch (error) {
+    throw refused(`RFC 5545 says that ${(error as Error).message.replace(/MUST(?: NOT)?/, (words) => words.toLowerCase())}`);
+  }
+}
+
+/** The local times that the rule matches, up to its COUNT and `untilMs`. DTSTART may not be one of them. */
+export function ruleTimes(recurrence: Recurrence, untilMs: number): number[] {
+  const { count = Number.POSITIVE_INFINITY } = recurrence;
+  return expander(recurrence, untilMs)
+    .all((_, index) => index < count)
+    .map(({ epochMilliseconds }) => epochMilliseconds);
 }
 
 export function parseRrule(
@@ -58,23 +70,15 @@ export function parseRrule(
 
 function checkMatches(recurrence: Recurrence): void {
   const { startMs, parts } = recurrence;
-  let rule: RRuleTemporal;
-  try {
-    rule = expander(recurrence, startMs + HORIZON_MS);
-  } catch (error) {
-    throw refused(`RFC 5545 says that ${(error as Error).message.replace(/MUST(?: NOT)?/, (words) => words.toLowerCase())}`);
-  }
-  if (rule.next(floating(startMs), true) !== null) return;
+  if (expander(recurrence, startMs + HORIZON_MS).next(floating(startMs), true) !== null) return;
   throw refused(`RRULE:${partsText(parts)} matches no time within ${limits.scheduleHorizonYears} years of DTSTART`, "unprocessable");
 }
 
 /** DTSTART is the first occurrence, even if it doesn't match the rule. */
 function lastCounted(recurrence: Recurrence, count: number): number {
   const { startMs } = recurrence;
-  const later = expander(recurrence, limits.rruleEndMs)
-    .all((_, index) => index < count)
-    .filter(({ epochMilliseconds }) => epochMilliseconds > startMs);
-  return count === 1 ? startMs : (later[count - 2]?.epochMilliseconds ?? limits.rruleEndMs);
+  const later = ruleTimes(recurrence, limits.rruleEndMs).filter((atMs) => atMs > startMs);
+  return count === 1 ? startMs : (later[count - 2] ?? limits.rruleEndMs);
 }
 
 export function compileRrule({ lines, lastMs, timezone, gap, overlap }: RruleSpec): DueTimes {

@@ -101,6 +101,10 @@ test("yearly rules are expanded", () => {
   assert.deepEqual(rule("FREQ=YEARLY;INTERVAL=3;UNTIL=20271231"), ["2026-11-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO;UNTIL=20261231", "EXDATE;VALUE=DATE:20260525"), ["2025-05-26"]);
   assert.deepEqual(rule("FREQ=YEARLY;BYMONTH=2,12;BYMONTHDAY=-1;UNTIL=20261231").slice(2), ["2026-02-28", "2026-12-31"]);
+  assert.deepEqual(rule("UNTIL=20261231;FREQ=YEARLY;BYWEEKNO=20;BYDAY=MO"), ["2025-05-12", "2026-05-11"]);
+  assert.deepEqual(rule("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30"), []);
+  assert.deepEqual(rule("FREQ=YEARLY;UNTIL=20191231"), []);
+  assert.deepEqual(holidays(["DTSTART;VALUE=DATE:17760704", "RRULE:FREQ=YEARLY;UNTIL=20260101"]), ["2025-07-04"]);
   const leap = holidays(["DTSTART;VALUE=DATE:20240229", "RRULE:FREQ=YEARLY"]);
   assert.deepEqual(leap, ["2028-02-29", "2032-02-29", "2036-02-29"]);
   const moved = holidays(
@@ -120,14 +124,16 @@ test("an invalid file is rejected, and the event is named", () => {
     [file(["DTSTART:20260101"], ["SUMMARY:Christmas\\, the\u0007", "DTSTART:x"]), /^event 2 \(Christmas, the\^G\): invalid date x/],
     [file(["DTSTART:20260101"], ["RECURRENCE-ID;RANGE=THISANDFUTURE:20260101", "DTSTART:20260102"]), /^event 1: .*THISANDFUTURE/],
     [file(["DTSTART;VALUE=DATE:20260230"]), /^event 1: invalid date 20260230/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^event 1: the rule has FREQ=HOURLY; expected DAILY, WEEKLY/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYWEEKNO=20"]), /^event 1: the rule has BYWEEKNO/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^event 1: FREQ=HOURLY needs a DTSTART with a time/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;RSCALE=CHINESE"]), /^event 1: RRULE has "RSCALE", which isn't supported/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=WEEKLY;BYDAY=2MO"]), /^event 1: RFC 5545 says that /],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;UNTIL=soon"]), /^event 1: invalid date soon/],
     [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^event 1: Pawl can't read EXRULE/],
     [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^event 1: with this event, the calendar has more than 4096 days off/],
     [file(["DTSTART;VALUE=DATE:2026-01-01"]), /^event 1: invalid date 2026-01-01; expected one like/],
     [file(["SUMMARY:Some day"]), /^event 1 \(Some day\): the event has no DTSTART/],
     [file(["DTSTART:20261224T230000Z", "DTEND:20261225T230000Z"]), /^event 1: .* set the calendar's time zone with --tz$/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^event 1: BYDAY has 9XX/],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;BYDAY=9XX"]), /^event 1: BYDAY is "9XX"/],
     [file(["DTSTART;VALUE=DATE:20260101", "DURATION:P5000D"]), /more than 4096 days off/],
   ];
   for (const [text, message] of refusals) assert.throws(() => daysOffIn(text, NOW), { name: "PawlError", message });

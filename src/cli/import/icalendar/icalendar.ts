@@ -8,10 +8,11 @@ import { PawlError } from "../../../base/errors.ts";
 import { parseLocalTime } from "../../../base/time.ts";
 import type { Holiday } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
+import { readRecurrence } from "../../../schedule/rrule-lines.ts";
+import { ruleTimes } from "../../../schedule/rrule.ts";
 import { localOf } from "../../../schedule/zone.ts";
 import { chosenEvents, type EventChoice } from "./choice.ts";
 import { contentOf, type CalendarEvent, type CalendarProperty } from "./events.ts";
-import { recurringDays } from "./recurrence.ts";
 
 export type FoundDays = {
   readonly dates: readonly Holiday[];
@@ -25,10 +26,10 @@ export type FoundDays = {
 type Moment = { readonly ms: number; readonly isUtc: boolean; readonly isDate: boolean };
 /** For an event written in UTC, `zone` is the time zone in which it starts and ends at midnight. */
 type WholeDays = { readonly start: Moment; readonly first: number; readonly length: number; readonly zone: string | undefined };
-type Horizon = { readonly from: number; readonly to: number };
 
 export const YEARS_AHEAD = 10;
 const MOMENT = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z?))?$/i;
+const UNTIL = /\bUNTIL=([^;]*)/i;
 const DURATION = /^\+?P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 
 /** Some programs fold long lines in the middle of a UTF-8 character. This moves the fold to after the character. */
@@ -62,7 +63,7 @@ export function daysOffIn(text: string, nowMs: number, timezone?: string, choice
     if (whole === undefined || !chosen.has(event)) continue;
     const name = valueIn(event, "SUMMARY");
     const replaced = all(event, "RECURRENCE-ID").length > 0 ? [] : (exceptions.get(valueIn(event, "UID")) ?? []);
-    const { firsts, isCut } = firstDaysOf(event, replaced, whole, horizon, zone);
+    const { firsts, isCut } = firstDaysOf(event, replaced, whole, horizon.to, zone);
     if (isCut) untilYear = thisYear + YEARS_AHEAD;
     for (const first of firsts) addDays(names, Math.max(first, horizon.from), first + whole.length, name, event);
   }
@@ -130,13 +131,13 @@ function firstDaysOf(
   event: CalendarEvent,
   replaced: readonly CalendarEvent[],
   whole: WholeDays,
-  { from, to }: Horizon,
+  to: number,
   fileZone: string | undefined,
 ): { readonly firsts: readonly number[]; readonly isCut: boolean } {
   const moved = replaced.flatMap((each) => all(each, "RECURRENCE-ID"));
   const isUnread = all(event, "EXRULE").length > 0 || moved.some(({ range }) => range?.toUpperCase() === "THISANDFUTURE");
   if (isUnread) throw refused(event, "Pawl can't read EXRULE or RANGE=THISANDFUTURE; list the days in EXDATE instead");
-  const { start, first, length } = whole;
+  const { start, first } = whole;
   const tzid = all(event, "DTSTART")[0]?.tzid ?? "";
   const zone = start.isUtc ? whole.zone : IANAZone.isValidZone(tzid) ? tzid : fileZone;
   const dayOf = ({ ms, isUtc }: Moment): number => {
@@ -148,17 +149,33 @@ function firstDaysOf(
   const daysOf = (properties: readonly CalendarProperty[]): number[] => properties.map((property) => dayOf(momentOf(property, event)));
   // A recurrence rule applies to the date as written. If that date is in UTC, it can be one day before the local date.
   const written = Math.floor(start.ms / DAY_MS);
-  const untilOf = (text: string): number | undefined => {
-    const until = parsedMoment(text);
-    if (until === undefined) return undefined;
+  const untilOf = (text: string): number => {
+    const until = momentOf({ name: "UNTIL", value: text }, event);
     return start.isUtc && until.isUtc ? written + Math.floor((until.ms - start.ms) / DAY_MS) : dayOf(until) - (first - written);
   };
-  const bounds = { first: written, from: from - length - 1, to: to - (first - written), untilOf };
-  const rules = all(event, "RRULE").map(({ value }) => recurringDays(value, bounds, (why) => refused(event, why)));
+  const rules = all(event, "RRULE").map(({ value }) => {
+    const [, text] = UNTIL.exec(value) ?? [];
+    const until = text === undefined ? Number.POSITIVE_INFINITY : untilOf(text);
+    const last = Math.min(until, to - (first - written));
+    const { days, hasEnded } = ruleDays(event, value.replace(UNTIL, ""), written, last);
+    return { days, isCut: until > last && !hasEnded };
+  });
   const repeated = rules.length === 0 ? [first] : rules.flatMap(({ days }) => days.map((day) => day + first - written));
   const skipped = new Set(daysOf([...all(event, "EXDATE"), ...moved]));
   const firsts = [...repeated, ...daysOf(all(event, "RDATE"))].filter((day) => !skipped.has(day));
   return { firsts, isCut: rules.some(({ isCut }) => isCut) };
+}
+
+/** Expands a rule from the day `first` to the day `last`. `hasEnded` is true if its COUNT is used up by then. */
+function ruleDays(event: CalendarEvent, rule: string, first: number, last: number): { days: number[]; hasEnded: boolean } {
+  try {
+    // A holiday can be older than any DTSTART that a job may have.
+    const recurrence = { ...readRecurrence(["DTSTART:20000101", `RRULE:${rule}`], "UTC"), startMs: first * DAY_MS };
+    const days = last < first ? [] : ruleTimes(recurrence, last * DAY_MS).map((ms) => ms / DAY_MS);
+    return { days, hasEnded: days.length === recurrence.count };
+  } catch (error) {
+    throw error instanceof PawlError ? refused(event, error.message.replace(`${error.field}: `, "")) : error;
+  }
 }
 
 function addDays(names: Map<number, Set<string>>, first: number, end: number, name: string, event: CalendarEvent): void {
