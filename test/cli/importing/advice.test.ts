@@ -33,6 +33,8 @@ test("what `aws scheduler get-schedule` prints", () => {
   }
   const rate = onlyReason({ Name: "a", ScheduleExpression: "rate(5 minutes)", Target: { Arn: "arn:aws:lambda:f" } });
   assert.match(rate, /^Pawl can't invoke its EventBridge target arn:aws:lambda:f\. The file doesn't say when the rate started/);
+  const Target = { Arn: "arn:aws:lambda:f", RetryPolicy: { MaximumEventAgeInSeconds: 600 } };
+  assert.match(flagsFor({ ScheduleExpression: "cron(0 0 * * ? *)", Target }), / --expires 600s$/);
   assert.match(flagsFor({ ScheduleExpression: "cron(0 0 1 1 ? 2027/2)" }), /no year field for 2027\/2; add a job with --cron "0 0 1 1 \*"/);
   assert.match(flagsFor({ ScheduleExpression: "cron(0 0 ? * MON/2 *)" }), /'0 0 \* \* MON-SAT\/2'$/);
   assert.match(flagsFor({ ScheduleExpression: "cron(0 0 1 1 ?)" }), /expected cron\(\) with six fields/);

@@ -16,7 +16,9 @@ export function refuseEventBridge(value: Fields): never {
   }
   const target = textIn(recordIn(value, "Target"), "Arn");
   const group = textIn(value, "GroupName") ?? "default";
-  const flags: AddFlags = { ...timeFlags(expression, value), "--paused": textIn(value, "State") === "DISABLED" };
+  const age = textIn(recordIn(value, "Target", "RetryPolicy"), "MaximumEventAgeInSeconds");
+  const policies = { "--expires": age && `${age}s`, "--paused": textIn(value, "State") === "DISABLED" };
+  const flags: AddFlags = { ...timeFlags(expression, value), ...policies };
   const why = target === undefined ? "this EventBridge rule has no command or URL" : `Pawl can't invoke its EventBridge target ${target}`;
   const hasNoStart = "--every" in flags && flags["--anchor"] === undefined;
   const caveat = hasNoStart ? ". The file doesn't say when the rate started; --anchor sets that" : "";

@@ -99,6 +99,7 @@ function policiesOf(spec: Fields, { serverZone }: TranslationOptions, isGuarded:
     overlap: overlaps.get(policy),
     retry: { max_attempts: attempts, initial_delay: "PT10S", max_delay: "PT6M" },
     timeout: timeout === undefined ? NO_TIMEOUT : `PT${timeout}S`,
+    // The deadline only limits when Kubernetes creates the Job. `expires` would also drop a run that waits for a node, and its retries.
     misfire: deadline === undefined ? undefined : { policy: isGuarded ? "fire_once_within" : "skip", within: `PT${deadline}S` },
     ...(isGuarded && {
       lost_if_evicted: true,
