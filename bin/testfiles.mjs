@@ -28,13 +28,13 @@ export const parts = {
   browser: [
     "dashboard/pages.",
     "process/oidc.",
-    ...under("dashboard", "forms search runs night timeline-page steps backups space load developer application cache erasure"),
+    ...under("dashboard", "forms search runs night timeline-page steps backups space load developer application cache erasure series"),
   ],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: [
     "process/",
     ...under("library", "actions package hosts cluster"),
-    ...under("cli", "import onerun recovery rollback exact-input"),
+    ...under("cli", "import onerun recovery rollback exact-input series"),
     "api/passwords.",
   ],
   example: ["example/"],

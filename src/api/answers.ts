@@ -70,7 +70,10 @@ export const triggered = Type.Object({
 });
 export const woken = Type.Object({ status: Type.Literal("woken"), job_id: text });
 const skips = Type.Array(
-  Type.Object({ at: orNull(instant), by: text, reason: text, requested_at: instant }),
+  Type.Object({
+    at: orNull(instant), by: text, reason: text, requested_at: instant,
+    is_event: Type.Optional(Type.Boolean({ description: "The job has `before`, so `at` is the time of the run's event" })),
+  }),
   { description: "Upcoming runs that will be skipped; at is null for the next run of a job with after_end while its time isn't known" },
 );
 export const skipped = Type.Object({ status: Type.Enum(["skipped", "unskipped"]), job_id: text, skips, next_run: orNull(instant) });
@@ -274,6 +277,7 @@ const jobFields = {
   schedule_warning: Type.Optional(Type.String({ description: "How a schedule from an earlier version changes when it is saved again" })),
   next_run: orNull(instant),
   skips: Type.Optional(skips),
+  last_event: Type.Optional(Type.String({ description: "The latest event whose run became due ahead of time" })),
   last_run: orNull(instant),
   start_time: orNull(instant),
   end_time: orNull(instant),
@@ -486,6 +490,7 @@ export const previews = Type.Object({
       Type.Object({
         text: Type.String({ description: "The schedule in words" }),
         next: Type.Array(instant),
+        events: Type.Optional(Type.Array(instant, { description: "With `before`: the event of each of those runs" })),
         notes: Type.Optional(Type.Array(text, { description: "Days off that skip or move runs, and whether times depend on the id" })),
         clock_change: Type.Optional(clockChange),
       }),

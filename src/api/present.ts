@@ -4,7 +4,7 @@
 
 import { formatInstant } from "../base/time.ts";
 import { showFields } from "../definition/convert.ts";
-import { isTimed } from "../definition/spec.ts";
+import { isTimed, runsAhead } from "../definition/spec.ts";
 import type { JobSpec, ResourcesSpec, WhenSpec } from "../definition/spec.ts";
 import type { StoredHalt } from "../jobs/tables/groups.ts";
 import type {
@@ -51,7 +51,8 @@ export function presentListedJob(view: JobView): Json {
     ...presentFollowing(spec.schedule),
     ...present("schedule_warning", isTimed(spec.schedule) ? changedWhenSaved(spec.schedule) : undefined),
     next_run: nextRun,
-    ...present("skips", view.skipping?.skips.map(presentSkip)),
+    ...present("skips", view.skipping?.skips.map((skip) => presentSkip(skip, spec.schedule))),
+    ...(view.recordedEvents?.length && { last_event: instantOrNull(view.recordedEvents.at(-1)?.[1]) }),
     ...present("executions_made", view.runsMade),
     last_run: instantOrNull(view.lastScheduledAtMs),
     start_time: instantOrNull(execution?.startAtMs),
@@ -80,8 +81,8 @@ export function presentListedJob(view: JobView): Json {
   };
 }
 
-function presentSkip({ atMs, by, reason, askedAtMs }: SkipView): Json {
-  return { at: instantOrNull(atMs), by, reason, requested_at: formatInstant(askedAtMs) };
+function presentSkip({ atMs, by, reason, askedAtMs }: SkipView, schedule: WhenSpec): Json {
+  return { at: instantOrNull(atMs), by, reason, requested_at: formatInstant(askedAtMs), ...(runsAhead(schedule) && { is_event: true }) };
 }
 
 function presentUpstream({ jobId, on, isMet, status }: UpstreamView): Json {

@@ -11,11 +11,13 @@ import { nextClockChange } from "../schedule/clockchange.ts";
 import { daysOffNote, EXAMPLE_ID, exampleNote } from "../schedule/previewnotes.ts";
 import { compileSchedule, scheduleOfJob } from "../schedule/schedule.ts";
 import type { DueTimes, ScheduleSpec } from "../schedule/schedule.ts";
+import { previewRuns } from "../schedule/series.ts";
 import { hasHash } from "../schedule/spread.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import type { System } from "../system.ts";
 import * as answers from "./answers.ts";
 import type { Backend } from "./backend.ts";
+import { checkEventsAhead } from "./job-input/before.ts";
 import { daysOf, withDaysOf } from "./job-input/calendar-days.ts";
 import type { DaysByName } from "./job-input/calendar-days.ts";
 import { withoutPhrase } from "./job-input/phrases.ts";
@@ -95,21 +97,23 @@ function* textsOf(item: PreviewItem, days: DaysByName, nowMs: number): Generator
     if (body.calendar !== undefined && !days.has(body.calendar.name)) {
       throw new PawlError("unprocessable", `schedule.calendar: there is no calendar ${body.calendar.name}`, { field: "schedule.calendar" });
     }
-    const schedule = jobId === undefined ? compileSchedule(spec) : scheduleOfJob(spec, hashText(jobId));
+    if (spec.kind === "any") checkEventsAhead(spec, nowMs);
+    const idHash = jobId === undefined ? undefined : hashText(jobId);
+    const schedule = idHash === undefined ? compileSchedule(spec) : scheduleOfJob(spec, idHash);
     const afterMs = after === undefined ? nowMs : parseInstant(after, "after");
-    let atMs: number | undefined = afterMs;
+    const events: string[] = [];
     let lastMs: number | undefined;
     yield `{"text":${JSON.stringify(scheduleInWords(spec))},"next":[`;
-    const most = Math.min(count, body.max_executions ?? count);
-    for (let told = 0; told < most; told++) {
-      atMs = schedule.nextAfter(atMs);
-      if (atMs === undefined) break;
-      lastMs = atMs;
-      yield `${told === 0 ? "" : ","}"${formatInstant(atMs)}"`;
+    const runs = previewRuns(spec, idHash, afterMs, after === undefined).take(Math.min(count, body.max_executions ?? count));
+    for (const { dueMs, eventMs } of runs) {
+      yield `${lastMs === undefined ? "" : ","}"${formatInstant(dueMs)}"`;
+      lastMs = eventMs ?? dueMs;
+      if (eventMs !== undefined) events.push(formatInstant(eventMs));
     }
     const notes = [isExample ? exampleNote : undefined, daysOffNote(spec, afterMs, lastMs)].filter((note) => note !== undefined);
     if (body.after_end === true) notes.push(afterEndNote);
-    yield `]${notes.length === 0 ? "" : `,"notes":${JSON.stringify(notes)}`}${clockChangeOf(spec, schedule, afterMs)}}`;
+    const lists = Object.entries({ events, notes }).map(([name, list]) => (list.length === 0 ? "" : `,"${name}":${JSON.stringify(list)}`));
+    yield `]${lists.join("")}${clockChangeOf(spec, schedule, afterMs)}}`;
   } catch (error) {
     // Before the first piece: what has begun does not fail any more.
     if (!(error instanceof PawlError)) throw error;

@@ -5,7 +5,7 @@
 
 import { readNamedText } from "../base/named-file.ts";
 import { parseText } from "../api/json.ts";
-import { completed } from "../api/job-input/merge-patch.ts";
+import { completed, kindNames } from "../api/job-input/merge-patch.ts";
 import type { JobChangeBody } from "../api/schemas.ts";
 import { PawlError } from "../base/errors.ts";
 import { textOfFile } from "../base/textfile.ts";
@@ -23,6 +23,8 @@ export type JobFlags = WorkFlags & {
   readonly file?: string;
   readonly when?: string;
   readonly cron?: readonly string[];
+  readonly rrule?: readonly string[];
+  readonly before?: string;
   readonly tz?: string;
   readonly dstGap?: string;
   readonly dstOverlap?: string;
@@ -67,21 +69,25 @@ export async function typedJob(flags: JobFlags, { argv, nowMs, readInput }: Body
   };
 }
 
+const BEFORE_NEEDS = "--before needs --at, --in, --rrule, --cron, --every or --when";
+
 function timeOf(flags: JobFlags, nowMs: number): JobBody {
-  const given = (["when", "cron", "every", "at", "in", "after"] as const).filter((name) => flags[name] !== undefined);
+  const given = (["when", "cron", "rrule", "every", "at", "in", "after"] as const).filter((name) => flags[name] !== undefined);
   if (given.length > 1) throw new PawlError("invalid", `give only one of ${given.map((name) => `--${name}`).join(" and ")}`);
   if (flags.afterEnd && given.some((name) => name !== "every")) throw new PawlError("invalid", "--after-end needs --every");
   if (flags.atBoot && given.length > 0) throw new PawlError("invalid", `give only one of --${given[0]} and --at-boot`);
+  const { before, tz: timezone } = flags;
+  if (flags.after !== undefined && before !== undefined) throw new PawlError("invalid", BEFORE_NEEDS);
   if (flags.after !== undefined) return { depends_on: flags.after.map(upstreamOf) };
-  if (flags.in !== undefined) return { schedule_time: formatInstant(nowMs + typedDuration(flags.in, "--in")) };
-  if (flags.at !== undefined && flags.tz !== undefined) return { schedule: { at: flags.at, timezone: flags.tz } };
-  if (flags.at !== undefined) return { schedule_time: flags.at };
+  const at = flags.in === undefined ? flags.at : formatInstant(nowMs + typedDuration(flags.in, "--in"));
+  const isPlain = before === undefined && (timezone === undefined || flags.in !== undefined);
+  if (at !== undefined) return isPlain ? { schedule_time: at } : { schedule: defined({ at, timezone, before }) };
   const dst = defined({ gap: flags.dstGap, overlap: flags.dstOverlap });
-  const zoned = { timezone: flags.tz, dst: Object.keys(dst).length > 0 ? dst : undefined };
+  const zoned = { timezone, dst: Object.keys(dst).length > 0 ? dst : undefined };
   const [cron, ...others] = flags.cron ?? [];
   const calendar = defined({ name: flags.calendar, on_holiday: flags.onHoliday });
   const schedule = defined({
-    when: flags.when,
+    when: flags.when, rrule: flags.rrule, before,
     ...(others.length === 0 ? { cron, ...zoned } : { any_of: flags.cron?.map((each) => defined({ cron: each, ...zoned })) }),
     every: flags.every && isoOfInterval(flags.every, "--every"), anchor: flags.anchor,
     after_end: flags.afterEnd,
@@ -113,9 +119,12 @@ export function hasTime(body: JobBody): boolean {
 }
 
 /** What was typed, each object whole with what `job` has besides (J1). */
-export function jobBody({ file, fields, work, unset }: Typed, job: JobBody): JobBody {
+export function jobBody({ file, fields: given, work, unset }: Typed, job: JobBody): JobBody {
   const ofFile = wholeOver(file, job);
   const present = { ...job, ...ofFile };
+  const { schedule_time: at, ...others } = given;
+  // The new time of a job with `before` is that of its event.
+  const fields = at !== undefined && recordOf(present["schedule"])["before"] ? { ...others, schedule: { at } } : given;
   const own = { ...labelsOver(fields, present), ...inputsOver(fields, present) };
   const named = { ...wholeOver(fields, present), ...own, ...workOver(work, present) };
   if ("schedule" in fields) checkSchedule(recordOf(named["schedule"]));
@@ -130,7 +139,8 @@ const objects = ["schedule", ...groupNames];
 function wholeOver(fields: JobBody, present: JobBody): JobBody {
   const parts = objects.filter((name) => Object.keys(recordOf(fields[name])).length > 0);
   const part = Object.fromEntries(parts.map((name) => [name, fields[name]])) as JobChangeBody;
-  return { ...fields, ...completed(part, Object.fromEntries(parts.map((name) => [name, recordOf(present[name])]))) };
+  const current = Object.fromEntries(parts.map((name) => [name, present[name] && recordOf(present[name])]));
+  return { ...fields, ...completed(part, { ...current, schedule_time: present["schedule_time"] as string | undefined }) };
 }
 
 function labelsOver({ labels }: JobBody, present: JobBody): JobBody {
@@ -141,18 +151,20 @@ function inputsOver({ inputs }: JobBody, present: JobBody): JobBody {
   return inputs === undefined ? {} : { inputs: { ...recordOf(present["inputs"]), ...recordOf(inputs) } };
 }
 
-function checkSchedule({ when, cron, every, at, timezone, dst, anchor, after_end: isAfterEnd }: JobBody): void {
+function checkSchedule(schedule: JobBody): void {
+  const { when, cron, rrule, every, at, timezone, dst, anchor, before, after_end: isAfterEnd } = schedule;
+  if (before && !when && !kindNames.some((name) => schedule[name])) throw new PawlError("invalid", BEFORE_NEEDS);
   if (!every && isAfterEnd) throw new PawlError("invalid", "--after-end needs --every");
-  const isZoned = when !== undefined || cron || every;
+  const isZoned = when !== undefined || cron || rrule || every;
   if (!isZoned && (dst ?? (at ? undefined : timezone))) {
-    throw new PawlError("invalid", "--tz, --dst-gap and --dst-overlap need --cron, or --every with whole days");
+    throw new PawlError("invalid", "--tz, --dst-gap and --dst-overlap need --cron, --rrule, or --every with whole days");
   }
   if (!every && anchor) throw new PawlError("invalid", "--anchor needs --every");
 }
 
 /** Whether what was typed can only be completed with the job as it is. */
 export function needsJob({ file, fields, work, unset }: Typed): boolean {
-  const isPart = [...objects, "labels", "inputs"].some((name) => name in fields) || objects.some((name) => name in file);
+  const isPart = [...objects, "schedule_time", "labels", "inputs"].some((name) => name in fields) || objects.some((name) => name in file);
   return isPart || work.call !== undefined || work.command !== undefined || unset.length > 0;
 }
 

@@ -7,6 +7,7 @@ import type {
 } from "../client/index.ts";
 import { UNLIMITED_OFFER } from "../definition/offers.ts";
 import { isTemplateTag } from "../definition/pod-templates.ts";
+import { ruleSummary, typedBefore } from "../descriptions/humanize.ts";
 import { durationText, roughDuration } from "./durations.ts";
 import { plain, statusText } from "./output.ts";
 import type { Display, Paint } from "./output.ts";
@@ -53,14 +54,16 @@ function lastResult({ recent }: ListedJob): string {
 }
 
 export function executionTable(executions: readonly Execution[], { paint, time }: Display): TableView {
+  const hasEvents = executions.some(({ event_time: event }) => event);
   const rows = executions.map((execution) => [
     plain(execution.execution_id ?? dueTimesText(execution.range_count)),
-    plain(execution.job_id), time(execution.scheduled_at), wordOf(execution, paint),
+    plain(execution.job_id), time(execution.scheduled_at), ...(hasEvents ? [time(execution.event_time)] : []), wordOf(execution, paint),
     plain(execution.attempt || ""), plain(execution.fencing_token), plain(execution.node_id),
     latenessText(mayBeLateOnPurpose(execution) ? null : execution.lateness_ms), tookText(execution),
     plain(execution.error ?? execution.warning ?? execution.reason),
   ]);
-  return { head: ["RUN", "JOB", "SCHEDULED", "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "TOOK", "ERROR"], rows };
+  const head = ["RUN", "JOB", "SCHEDULED", ...(hasEvents ? ["EVENT"] : []), "STATUS", "ATTEMPT", "TOKEN", "NODE", "LATE", "TOOK", "ERROR"];
+  return { head, rows };
 }
 
 function tookText({ start_time: start, end_time: end }: Execution): string {
@@ -265,16 +268,18 @@ function attemptRows(attempts: readonly Attempt[]): string[][] {
 const userValues: ReadonlySet<string> = new Set(["payload", "progress", "result", "checkpoint"]);
 
 /** Fields that are times. A schedule's `anchor` can also be a local time, which stays as it is. */
-const INSTANT_FIELD = /^(?:at|from|to|anchor|since|next_run|last_run)$|_(?:at|time|to|until|since)$/;
+const INSTANT_FIELD = /^(?:at|from|to|anchor|since|next_run|last_run|last_event)$|_(?:at|time|to|until|since)$/;
 
 function fieldText(name: string, field: unknown, time: ShowTime = (instant) => instant ?? ""): string {
   if (typeof field === "string" && INSTANT_FIELD.test(name) && field.endsWith("Z")) return time(field);
+  if (typeof field === "string" && name === "before") return typedBefore(field);
   if (typeof field === "string") return durationFields.has(name) ? durationText(parseDuration(field, name)) : field;
   if (typeof field === "number" && name.endsWith("_ms")) return roughDuration(field);
   if (typeof field !== "object" || field === null || userValues.has(name)) return JSON.stringify(field);
   if (name === "waiting_for" && "text" in field) return withTimes(String(field.text), time);
   if (name === "pod" && "namespace" in field && "name" in field) return `${String(field.namespace)}/${String(field.name)}`;
   if (name === "skips") return (field as readonly Skip[]).map((skip) => skipText(skip, time)).join("; ");
+  if (name === "rrule") return (field as readonly string[]).join(" ");
   if (name === "inputs") return Object.entries(field).map(([input, value]) => (value === "" ? input : `${input}=${value}`)).join(", ");
   if (name === "placement" && "tags" in field && String(field.tags) === "") return "needs no tags";
   if (name === "hook") return hookText(field as NonNullable<Execution["hook"]>);
@@ -287,8 +292,8 @@ function fieldText(name: string, field: unknown, time: ShowTime = (instant) => i
   return parts.length > 0 ? parts.join(", ") : name === "match" ? "all jobs" : "none";
 }
 
-export function skipText({ at, by, reason }: Skip, time: ShowTime): string {
-  return `${at === null ? "the next run" : time(at)} (by ${by}${reason === "" ? "" : `: ${reason}`})`;
+export function skipText({ at, by, reason, is_event: isEvent }: Skip, time: ShowTime): string {
+  return `${at === null ? "the next run" : `${isEvent ? "the event at " : ""}${time(at)}`} (by ${by}${reason === "" ? "" : `: ${reason}`})`;
 }
 
 function hookText({ job_id: id, status, error, waiting_for: wait }: NonNullable<Execution["hook"]>): string {
@@ -326,11 +331,13 @@ function scheduleText({ schedule, schedule_time: at, depends_on: upstreams, aler
   }
   if (schedule?.at_boot) return "at boot";
   if (alert !== undefined) return plain(`on ${alert.on.join(", ")}`);
-  if (schedule) return plain([schedule, ...(schedule.any_of ?? [])].map(ruleText).filter((text) => text !== "").join("; "));
-  return at === null ? "" : `at ${time(at)}`;
+  if (!schedule) return at === null ? "" : `at ${time(at)}`;
+  const rules = schedule.at === undefined ? [schedule, ...(schedule.any_of ?? [])].map(ruleText) : [`at ${time(schedule.at)}`];
+  return plain([...rules, schedule.before && `${typedBefore(schedule.before)} before`].filter(Boolean).join("; "));
 }
 
-function ruleText({ cron, every, timezone, after_end: isAfterEnd }: Schedule): string {
+function ruleText({ cron, rrule, every, timezone, after_end: isAfterEnd }: Schedule): string {
+  if (rrule !== undefined) return `${ruleSummary(rrule).toLowerCase()} ${timezone}`;
   if (isAfterEnd === true) return `${fieldText("every", every)} after each run ends`;
   if (cron !== undefined) return `${cron} ${timezone ?? "UTC"}`;
   return every === undefined ? "" : `every ${fieldText("every", every)}${timezone === undefined ? "" : ` ${timezone}`}`;

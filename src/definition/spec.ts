@@ -80,6 +80,15 @@ export function isSeries(schedule: WhenSpec): schedule is SeriesSpec {
 }
 export type SeriesSpec = AnySpec & { readonly of: readonly [RuleSpec, ...RuleSpec[]] };
 
+export function runsAhead(schedule: WhenSpec): schedule is AnySpec & { readonly before: Before } {
+  return schedule.kind === "any" && schedule.before !== undefined;
+}
+
+/** Whether it has a single time, with or without `before`. */
+export function runsOnce(schedule: WhenSpec): boolean {
+  return schedule.kind === "at" || (schedule.kind === "any" && schedule.of[0]?.kind === "once");
+}
+
 /** The moment from which a new series counts. */
 export function setAsOf(asOfMs: number | undefined, nowMs: number): number {
   return Math.max(nowMs - limits.asOfMaxMs, Math.min(nowMs, asOfMs ?? nowMs));

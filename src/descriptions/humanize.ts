@@ -23,7 +23,12 @@ export function duration(ms: number): string {
 }
 
 export function isoMs(text: string): number | undefined {
-  return /^P[\d.WD]*(?:T|$)/.test(text) ? typedDurationMs(text.replace(/[PT]/g, "").toLowerCase()) : undefined;
+  return /^P[\d.WD]*(?:T|$)/.test(text) ? typedDurationMs(typedBefore(text)) : undefined;
+}
+
+/** Like "1d2h". It keeps the units, because with `before`, 24 hours aren't a day. */
+export function typedBefore(iso: string): string {
+  return iso.replace(/[PT]/g, "").toLowerCase();
 }
 
 export function formatIsoDuration(text: string): string {
@@ -44,11 +49,19 @@ const reasons: Readonly<Record<string, string>> = {
   overlap: "an earlier run was still waiting or running",
   capacity: "too many other runs were waiting",
   misfire: "the cluster was down or busy at the scheduled time",
+  expired: "it expired before it could start",
+  crowded: "several events were due at once, and only the next one ran",
+  passed: "all of its events had passed",
   "its node was lost": "its node was lost during the run, so the outcome is unknown",
 };
 
+/** An expired run's reason can go on with what held it back. */
+export function reasonText(reason: string): string {
+  return reason.replace(/^[^;]+/, (word) => (Object.hasOwn(reasons, word) ? (reasons[word] as string) : word));
+}
+
 export function outcomeText({ error, reason, warning }: Pick<DescribedRun, "error" | "reason" | "warning">): string {
-  return error ?? warning ?? (reason === null ? "" : (reasons[reason] ?? reason));
+  return error ?? warning ?? reasonText(reason ?? "");
 }
 
 export function count(n: number, one: string, many = `${one}s`): string {
@@ -71,11 +84,20 @@ export function scheduleSummary(job: Pick<DescribedJob, "schedule" | "schedule_w
   if (upstreams !== undefined) return `After ${upstreams[0]?.job_id}${upstreams.length > 1 ? ` and ${upstreams.length - 1} more` : ""}`;
   if (schedule === null) return "Once";
   if (schedule.at_boot) return "At boot";
+  const { before, ...events } = schedule;
+  if (before !== undefined) return `${scheduleSummary({ ...job, schedule: events })}, ${typedBefore(before)} before`;
+  if (schedule.rrule !== undefined) return `${ruleSummary(schedule.rrule)}${zoneWords(schedule) || ", UTC"}`;
   if (schedule.any_of !== undefined) return count(schedule.any_of.length, "schedule");
   if (schedule.after_end === true) return `${spellUnits(formatIsoDuration(schedule.every ?? ""), true)} after each run ends`;
   if (schedule.every !== undefined) return `Every ${spellUnits(formatIsoDuration(schedule.every))}${zoneWords(schedule)}`;
   if (schedule.cron === undefined) return "Once";
   return `${cronSummary(schedule.cron, job.schedule_warning) ?? schedule.cron}${zoneWords(schedule) || ", UTC"}`;
+}
+
+/** Like "Weekly rule". The job's `schedule_text` has the details. */
+export function ruleSummary(lines: string | readonly string[]): string {
+  const [, first, rest = ""] = /FREQ=(\w)(\w+)/.exec(String(lines)) ?? [];
+  return first === undefined ? "Listed dates" : `${first}${rest.toLowerCase()} rule`;
 }
 
 function zoneWords({ timezone }: Schedule): string {

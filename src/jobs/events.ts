@@ -2,6 +2,7 @@
 // future, where the job's last scheduled time doesn't cover them. The leader names the events in its plan.
 
 import { utf8Bytes, utf8Text } from "../base/bytes.ts";
+import { parseExecutionId } from "../base/token.ts";
 import { delayOf } from "../definition/jitter.ts";
 import type { EventSpan } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
@@ -9,6 +10,7 @@ import { decodeAbout } from "./about.ts";
 import type { State } from "./state.ts";
 import { coldKeys } from "./tables/cold.ts";
 import { jobFlags } from "./tables/jobtable.ts";
+import type { ExecutionView } from "./views.ts";
 
 /** The reason in the record of events that were due together with an earlier one. */
 export const CROWDED = "crowded";
@@ -17,6 +19,12 @@ export const CROWDED = "crowded";
 export function isSeriesJob({ jobs, schedules }: Pick<State, "jobs" | "schedules">, job: number): boolean {
   const ref = jobs.schedule[job] as number;
   return ref !== 0 && schedules.value(ref).series !== undefined;
+}
+
+/** Whether the job has a single time, with or without `before`. */
+export function isOneOffJob({ jobs, schedules }: State, job: number): boolean {
+  const ref = jobs.schedule[job] as number;
+  return jobs.has(job, jobFlags.oneShot) || (ref !== 0 && schedules.value(ref).series === "once");
 }
 
 /** A job keeps its events when it gets a schedule of another kind. */
@@ -59,9 +67,18 @@ export function unrecordEvent(state: State, slot: number): void {
   else carryEvents(state, job, others);
 }
 
-export function eventOfRun({ live, cold }: State, slot: number): number | undefined {
-  const about = cold.get(coldKeys.about(live.sequence[slot] as number));
+export function eventOfRun(state: State, slot: number): number | undefined {
+  return eventOfSequence(state, state.live.sequence[slot] as number);
+}
+
+function eventOfSequence({ cold }: State, sequence: number | undefined): number | undefined {
+  const about = sequence === undefined ? undefined : cold.get(coldKeys.about(sequence));
   return about && decodeAbout(about).eventMs;
+}
+
+export function withEvent(state: State, run: ExecutionView): ExecutionView {
+  const eventMs = eventOfSequence(state, parseExecutionId(state.idSpace, run.executionId));
+  return eventMs === undefined ? run : { ...run, eventMs };
 }
 
 /** Gives a job the events that it had before it finished, or before its schedule changed. */

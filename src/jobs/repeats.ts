@@ -2,6 +2,7 @@
 
 import type { RepeatedWork } from "../definition/actions.ts";
 import { limits } from "../limits.ts";
+import { isOneOffJob } from "./events.ts";
 import type { State } from "./state.ts";
 import { logOf } from "./steps.ts";
 import { findDeadLetter } from "./tables/deadletters.ts";
@@ -10,11 +11,11 @@ import { jobFlags } from "./tables/jobtable.ts";
 import { stepCount } from "./tables/steplogs.ts";
 
 export function triggerRepeats(state: State, job: number): RepeatedWork | undefined {
-  const { jobs, links, everyNode } = state;
+  const { links, everyNode } = state;
   const reached = everyNode.isParent(job) ? everyNode.copiesOf(job) : [job];
   if (reached.some((each) => hasStoredSteps(state, each))) return "steps";
-  const followsOneOff = links.edgesOf(job).some(({ upstream }) => upstream === 0 || jobs.has(upstream, jobFlags.oneShot));
-  return reached.some((each) => jobs.has(each, jobFlags.oneShot)) || followsOneOff ? "job" : undefined;
+  const followsOneOff = links.edgesOf(job).some(({ upstream }) => upstream === 0 || isOneOffJob(state, upstream));
+  return reached.some((each) => isOneOffJob(state, each)) || followsOneOff ? "job" : undefined;
 }
 
 function hasStoredSteps(state: State, job: number): boolean {

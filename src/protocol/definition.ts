@@ -2,6 +2,7 @@
 // (D1) No definition is returned if recreating the job would repeat a run. This applies to finished jobs, and to one-off jobs that have
 //      started.
 
+import { isObject } from "../base/values.ts";
 import { usualQueue } from "../definition/spec.ts";
 import type { NewFields } from "../definition/table.ts";
 
@@ -14,7 +15,7 @@ export const stateFields = [
   "managed_by", "schedule_text", "schedule_warning", "waiting_for", "upstreams", "awaited_run",
   "details", "cursor", "display_name", "belongs_to", "ancestors", "cancel_effects",
   "executions_made", "skips", "warning", "copies", "copy_of", "traceparent", "actions", "trigger_repeats", "counted_as", "removed",
-  "reschedule_warning", "kept_until",
+  "reschedule_warning", "kept_until", "last_event",
 ] as const;
 
 const states: ReadonlySet<string> = new Set(stateFields);
@@ -23,7 +24,9 @@ const activeStatuses: ReadonlySet<unknown> = new Set(["scheduled", "waiting", "p
 /** Whether this is a one-off job that is running, or is between two attempts. */
 export function hasBegunOnce(job: Readonly<Record<string, unknown>>): boolean {
   const { status, detail, start_time: startedAt = null, schedule = null, depends_on: upstreams, alert } = job;
-  const isOneOff = (schedule === null || "at" in (schedule as object)) && upstreams === undefined && alert === undefined;
+  // With `before`, the status stays "scheduled" during the run.
+  if (isObject(schedule)) return "at" in schedule && !!job["running"] && job["next_run"] === null && (startedAt ?? job["error"]) !== null;
+  const isOneOff = upstreams === undefined && alert === undefined;
   return isOneOff && (status === "running" || (status === "queued" && (detail !== undefined || startedAt !== null)));
 }
 

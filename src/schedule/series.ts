@@ -2,10 +2,10 @@
 // that event's own time less `before`, or the moment when the job was set or resumed, if that is later.
 
 import { delayOf } from "../definition/jitter.ts";
-import type { EventSpan, ScheduleSpec } from "../definition/spec.ts";
+import { runsAhead, type EventSpan, type ScheduleSpec } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { AheadOfEvents } from "./before.ts";
-import { countBetween, eventsOf, timezoneOf, type DueTimes } from "./schedule.ts";
+import { countBetween, eventsOf, scheduleOfJob, timezoneOf, type DueTimes } from "./schedule.ts";
 
 /** New zone data moves local times by less. */
 export const ZONE_SHIFT_MAX_MS = 6 * 3_600_000;
@@ -62,6 +62,23 @@ export class Series implements DueTimes {
     if (fromMs === undefined || fromMs >= endMs) return undefined;
     const { count, lastMs } = countBetween(this.events, fromMs, endMs - 1, limits.missedPerRangeMax + limits.eventsAheadMax);
     return { fromMs, toMs: lastMs, count };
+  }
+}
+
+export type PreviewedRun = { readonly dueMs: number; readonly eventMs?: number };
+
+/** The runs after `afterMs`, with their events if there is a `before`. A job that `isNew` then runs at once for an event that is near. */
+export function* previewRuns(given: ScheduleSpec, idHash: number | undefined, afterMs: number, isNew: boolean): Generator<PreviewedRun> {
+  const spec = given.kind === "any" && idHash === undefined ? { ...given, jitterMs: undefined } : given;
+  if (!runsAhead(spec)) {
+    const times = scheduleOfJob(spec, idHash ?? 0);
+    for (let dueMs = times.nextAfter(afterMs); dueMs !== undefined; dueMs = times.nextAfter(dueMs)) yield { dueMs };
+    return;
+  }
+  const firstMs = isNew ? new Series(spec, idHash ?? 0, []).firstFrom(afterMs + 1) : 0;
+  const series = new Series(spec, idHash ?? 0, [], firstMs);
+  for (let dueMs = firstMs || (series.nextAfter(afterMs) ?? 0); dueMs !== 0; dueMs = series.following(dueMs)) {
+    yield { dueMs, eventMs: series.eventOf(dueMs) };
   }
 }
 

@@ -55,8 +55,7 @@ test("preview asks the server, and its refusal is the command's", async (t) => {
   const good = await fakeServer(t, { [path]: { body: { results: [{ next: ["2026-11-21T10:00:00.000Z"] }] } } });
   const ran = await ranWith(["schedule", "preview", "@hourly", "--count", "1"], { env: good.env });
   assert.deepEqual(ran, { code: 0, stdout: "2026-11-21T10:00:00.000Z\n", stderr: "" });
-  const dst = { gap: "run_at_gap_end", overlap: "first" };
-  assert.deepEqual(good.asked[0]?.body, { schedules: [{ cron: "@hourly", dst, count: 1 }] });
+  assert.deepEqual(good.asked[0]?.body, { schedules: [{ cron: "@hourly", count: 1 }] });
   const bad = await fakeServer(t, { [path]: { body: { results: [{ error: { code: "invalid", detail: "not so" } }] } } });
   assert.deepEqual(await ranWith(["schedule", "preview", "x"], { env: bad.env }), { code: 2, stdout: "", stderr: "pawl: not so\n" });
 });

@@ -4,12 +4,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { PawlError } from "../../base/errors.ts";
 import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem } from "../../protocol/apply.ts";
-import { isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
+import { isSeries, isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import { allFields, policyFields, propertyFields, type Field, type FieldValues } from "../../definition/table.ts";
 import { EVERYWHERE, type ApplyStep, type ManagedItemState, type ManagedJobState } from "../../jobs/managed.ts";
 import type { CalendarFields } from "../../jobs/tables/calendars.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { StepChange } from "../../jobs/views.ts";
+import { eventsOf } from "../../schedule/schedule.ts";
 import { checkNotWidened } from "../access/new-jobs.ts";
 import { checkFuture } from "../job-input/schedule.ts";
 import { fieldChanges } from "./field-diff.ts";
@@ -183,6 +184,7 @@ function checkNotLongPast({ schedule, class: { misfire } }: JobSpec, nowMs: numb
 }
 
 function pastNote({ schedule }: JobSpec, nowMs: number): string | undefined {
+  if (isSeries(schedule) && eventsOf(schedule).nextAfter(nowMs) === undefined) return "all of its events have passed, so it won't run";
   return schedule.kind === "at" && schedule.atMs <= nowMs ? "its time has passed, so it runs immediately" : undefined;
 }
 

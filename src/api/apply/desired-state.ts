@@ -3,7 +3,7 @@
 
 import { utf8Bytes } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
-import { formatDuration, formatInstant } from "../../base/time.ts";
+import { formatDuration } from "../../base/time.ts";
 import type { ApplyItem } from "../../protocol/apply.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { specFrom, specText } from "../../definition/stored.ts";
@@ -83,9 +83,8 @@ export function parseSpec(text: string): JobSpec {
   return specFrom(utf8Bytes(text));
 }
 
-/** Returns the API fields that say when the job runs. Sorts the upstream jobs, so reordering them isn't seen as a change. */
+/** Sorts the upstream jobs, so reordering them isn't seen as a change. */
 function whenFields({ schedule }: JobSpec): FieldValues {
-  if (schedule.kind === "at") return { schedule_time: formatInstant(schedule.atMs) };
   if (schedule.kind !== "after") return {};
   return { depends_on: presentFollowing(schedule).depends_on?.toSorted((a, b) => (a.job_id < b.job_id ? -1 : 1)) };
 }
@@ -95,6 +94,7 @@ export function jobFields(spec: JobSpec): FieldValues {
   // Mutate rather than copy, because a plan may call this twice for each of 100,000 jobs.
   const fields: Record<string, unknown> = presentMergeable(spec);
   fields["schedule"] ??= undefined;
+  fields["schedule_time"] ??= undefined;
   if (spec.traceparent !== undefined) delete fields["traceparent"];
   fields["job_type"] = spec.class.jobType;
   fields["payload"] = spec.payload ?? undefined;

@@ -67,7 +67,8 @@ export const kindNames = ["cron", "every", "rrule", "at", "any_of"] as const;
 function mergeSchedule(part: SchedulePart, current: ScheduleBody): SchedulePart {
   const kind = kindNames.find((name) => part[name]);
   // A one-off job has a schedule only if it has `before`.
-  if (kind === "at") return { ...(current.at !== undefined && current), ...(current.before && { before: current.before }), ...part };
+  const { before, timezone } = current;
+  if (kind === "at") return { ...(current.at !== undefined && current), ...(before && { before, ...(timezone && { timezone }) }), ...part };
   if (part.when || part.at_boot) return part;
   if (kind !== undefined && !(kind in current)) {
     return { ...Object.fromEntries(boundNames.filter((name) => name in current).map((name) => [name, current[name]])), ...part };

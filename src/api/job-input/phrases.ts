@@ -16,7 +16,8 @@ export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "
     const field = `schedule.${duplicate}`;
     throw new PawlError("invalid", `${field}: the schedule in words already sets this; remove one of the two`, { field });
   }
-  if (dst === undefined) return { ...others, ...parsed };
+  // A single time has no zone, but the days of `before` need one.
+  if (dst === undefined) return { ...others, ...(parsed.at && others.before && timezone && { timezone }), ...parsed };
   if (parsed.any_of === undefined) return { ...others, ...parsed, dst };
   return { ...others, ...parsed, any_of: parsed.any_of.map((rule) => (rule.timezone === undefined ? rule : { ...rule, dst })) };
 }

@@ -35,6 +35,7 @@ export function submissionOf(value: unknown): unknown {
   if (typeof value["copy_of"] === "string") {
     throw new PawlError("unprocessable", `copy_of: this is a copy of ${value["copy_of"]}; submit that job instead`, { field: "copy_of" });
   }
-  const why = `the job is ${String(value["status"])}, so submitting it would run it again; if you want that, set status to "scheduled"`;
+  const [state, way] = value["status"] === "scheduled" ? ["running", "running to 0"] : [String(value["status"]), 'status to "scheduled"'];
+  const why = `the job is ${state}, so submitting it would run it again; if you want that, set ${way}`;
   throw new PawlError("unprocessable", `status: ${why}`, { field: "status" });
 }

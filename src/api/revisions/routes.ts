@@ -23,7 +23,7 @@ import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
-import { checkFuture } from "../job-input/schedule.ts";
+import { checkEventsLeft, checkFuture } from "../job-input/schedule.ts";
 import { checkCondition, parsePrecondition, etagOf, firstAnswer } from "../routes/update-job.ts";
 import { onlyCreator } from "./creators.ts";
 import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "../../protocol/revisions.ts";
@@ -163,6 +163,7 @@ async function rollbackPatch(backend: Backend, caller: Requester, job: JobView, 
     throw new PawlError("unprocessable", why, { field: "to" });
   }
   if (isRetimed && isTimed(schedule)) checkFuture(schedule, job.jobId, nowMs);
+  if (isRetimed) checkEventsLeft(schedule, nowMs);
   const patch = patchOf(job.spec, wanted, isRetimed);
   if ("payload" in patch || patch.class?.jobType !== undefined) {
     try {

@@ -56,9 +56,19 @@ async function pastTimes(backend: Backend, origin: Reader, jobId: string, within
   }
   const shown = found.slice(0, max).sort((a, b) => a.scheduledAtMs - b.scheduledAtMs);
   return shown.map((view) => {
-    const { scheduled_at: at, status, execution_id, reason, error, lateness_ms, range_to, range_count } = presentExecution(view);
+    const {
+      scheduled_at: at,
+      status,
+      execution_id,
+      reason,
+      error,
+      lateness_ms,
+      range_to,
+      range_count,
+      event_time,
+    } = presentExecution(view);
     const range = range_to === undefined ? {} : { range_to, range_count };
-    return { at, status, execution_id, reason: reason ?? error, lateness_ms, ...range };
+    return { at, status, execution_id, reason: reason ?? error, lateness_ms, ...range, event_time };
   });
 }
 

@@ -5,12 +5,12 @@
 
 import { advice } from "../../base/values.ts";
 import { hashText } from "../../base/checksum.ts";
-import { isTimed } from "../../definition/spec.ts";
+import { isTimed, runsAhead, runsOnce } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { scheduleOfJob, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
 import { rewindState, currentState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
-import { dueIn, lastBefore } from "./due-times.ts";
+import { dueIn, eventOf, lastBefore } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 import type { Moment } from "./moment.ts";
 import { nearlyDue } from "./nearly-due.ts";
@@ -119,7 +119,7 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const by = deleted?.by === undefined ? "" : ` by ${deleted.by}`;
   // A one-off job is "cancelled" if either the job was deleted or its run was cancelled. We can tell the two apart because only a deletion
   // appears in the change history. Once that is removed, all that is certain is that the run was cancelled.
-  const endsWithRun = status === "cancelled" && (schedule.kind === "at" || schedule.kind === "after");
+  const endsWithRun = status === "cancelled" && (runsOnce(schedule) || schedule.kind === "after");
   const isTold = past !== undefined || job.removal !== undefined;
   const isRunCancelled = deleted === undefined && isTold && endsWithRun && job.execution?.status === "cancelled";
   if (isRunCancelled) return explainRun(facts, job.execution, job.execution.scheduledAtMs);
@@ -131,7 +131,8 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
     const text = `The job ${status === "unknown" ? "ended as unknown" : "failed"} at ${clock.at(overMs)}, and is a dead letter.`;
     return { code: "ended", text, next: `${advice`dead-letter show ${jobId}`} shows why, and how to run it again` };
   }
-  return { code: "ended", text: `The job finished at ${clock.at(overMs)} and had no more runs.`, next };
+  const how = status === "missed" || status === "skipped" ? `without running: it was ${status}` : "and had no more runs";
+  return { code: "ended", text: `The job finished at ${clock.at(overMs)} ${how}.`, next };
 }
 
 function withRunsLeft(deleted: Cause, { runningCount: count }: JobView): Cause {
@@ -232,7 +233,8 @@ function ownCauseNow(facts: Facts): Cause {
   const isDone = execution?.status === "completed" && execution.scheduledAtMs === job.lastScheduledAtMs;
   const result = isDone ? ", and that run completed" : "";
   const last = job.lastScheduledAtMs === undefined ? "" : ` It was last due at ${clock.at(job.lastScheduledAtMs)}${result}.`;
-  const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}.${last}`;
+  const event = runsAhead(job.spec.schedule) ? `, for the event at ${clock.at(eventOf(job, nextDueAtMs))}` : "";
+  const text = `It isn't due now. Its next run is at ${clock.at(nextDueAtMs)}${event}.${last}`;
   return withLastRun({ code: "not_due", text, next: runNow(jobId), dueAtMs: nextDueAtMs }, execution);
 }
 

@@ -4,7 +4,7 @@
 import { noSuchJob } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { ChangeHistory, Turn } from "../../jobs/past.ts";
-import { isTimed } from "../../definition/spec.ts";
+import { isTimed, runsAhead } from "../../definition/spec.ts";
 import type { Consistency, ExecutionView, JobView, Query, HookView } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
 import type { System } from "../../system.ts";
@@ -18,14 +18,16 @@ import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { fullHistory } from "./past-state.ts";
-import { asWait, stepFor } from "./blockers.ts";
+import { asWait, stepFor, withBlockers } from "./blockers.ts";
 import { causeAt, causeNow, searchRange } from "./cause.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { checkZone, TimeFormatter, parseMoment, type Moment } from "./moment.ts";
 import { explainCopiesAt, explainCopiesNow, explainNoCopies } from "./every-node.ts";
-import { hadStarted } from "./run-outcome.ts";
+import { dueIn } from "./due-times.ts";
+import { explainRun, hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 import { hashText } from "../../base/checksum.ts";
+import { CROWDED } from "../../jobs/events.ts";
 import { Series } from "../../schedule/series.ts";
 import { offeredStep } from "./offered.ts";
 import { hookFor } from "../../base/abilities.ts";
@@ -60,9 +62,11 @@ export function whyRoutes(backend: Backend, system: System): readonly Route[] {
         }
         const moment = parseMoment(query.at, timezone, nowMs);
         const facts = { job, past, nowMs, clock: new TimeFormatter(timezone, moment.fromMs) };
-        const explain = async (at: Moment): Promise<Cause> =>
-          causeAt(await loadRuns(backend, origin, facts, searchRange(facts, at), query.consistency), at);
-        const cause = (await explainOnNodes(backend, origin, facts, moment)) ?? (await explainEvent(facts, moment, explain));
+        const load = (span: Span): Promise<Facts> => loadRuns(backend, origin, facts, span, query.consistency);
+        const cause =
+          (await explainOnNodes(backend, origin, facts, moment)) ??
+          (await explainEvent(facts, moment, load)) ??
+          causeAt(await load(searchRange(facts, moment)), moment);
         return { body: present(job, withHook(cause, await hookOf(backend, origin, cause.run)), moment.fromMs, timezone), headers };
       },
     }),
@@ -99,22 +103,35 @@ function withoutNames(past: ChangeHistory | undefined): ChangeHistory | undefine
   return past && { ...past, turns: past.turns.map((turn) => ({ ...turn, by: undefined })) };
 }
 
-/** The run of an event is due `before` it, or else when the job was created, changed or resumed. Any other time stands for itself. */
-async function explainEvent({ job, past }: Omit<Facts, "runs">, moment: Moment, explain: (at: Moment) => Promise<Cause>): Promise<Cause> {
-  const { schedule } = job.spec;
-  const series = schedule.kind === "any" && schedule.before !== undefined ? new Series(schedule, hashText(job.jobId), []) : undefined;
-  const eventMs = series?.events.nextAfter(moment.fromMs - 1);
-  if (series === undefined || eventMs === undefined || eventMs >= moment.toMs) return explain(moment);
-  const dueMs = series.dueOf(eventMs);
-  const cause = await explain({ fromMs: dueMs, toMs: dueMs + 1 });
-  for (const atMs of [job.createdAtMs, ...(past?.turns.map((turn) => turn.atMs) ?? [])]) {
-    const later = cause.run === undefined && atMs > dueMs && atMs <= eventMs && (await explain({ fromMs: atMs - 1, toMs: atMs + 3 }));
-    if (later && later.run !== undefined) return later;
-  }
-  return cause;
-}
-
 type Span = ReturnType<typeof searchRange>;
+
+/**
+ * Finds the record of the event at that moment. Its run was due `before` the event, by any schedule that the job has had, or else when the
+ * job was created, changed or resumed.
+ */
+async function explainEvent(facts: Omit<Facts, "runs">, moment: Moment, load: (span: Span) => Promise<Facts>): Promise<Cause | undefined> {
+  const { job, past } = facts;
+  const turns = past?.turns ?? [];
+  const schedules = [job.spec.schedule, ...turns.flatMap(({ schedule }) => schedule ?? [])];
+  if (!schedules.some(runsAhead)) return undefined;
+  const all = schedules.filter(isTimed).map((schedule) => new Series(schedule, hashText(job.jobId), []));
+  const [series, ...earlier] = all.filter(({ events }) => dueIn(events, moment.fromMs, moment.toMs) !== undefined);
+  const eventMs = series?.events.nextAfter(moment.fromMs - 1);
+  if (series === undefined || eventMs === undefined) return undefined;
+  const dueTimes = new Set([series, ...earlier].map((each) => each.dueOf(eventMs)));
+  const changes = [job.createdAtMs, ...turns.map(({ atMs }) => atMs)].filter((atMs) => atMs > Math.min(...dueTimes) && atMs <= eventMs);
+  for (const atMs of [...dueTimes, ...changes]) {
+    // A change can take two more milliseconds for its records.
+    const found = await load({ fromMs: atMs - 1, toMs: atMs + 3 });
+    const isCrowded = series.events.nextAfter(atMs - 1) !== eventMs;
+    const unrun = found.runs.filter(({ executionId, reason }) => executionId === "" && (isCrowded || reason !== CROWDED));
+    const run = found.runs.findLast((each) => each.eventMs === eventMs) ?? unrun[0];
+    if (run !== undefined) return withBlockers(job, explainRun(found, run, run.scheduledAtMs), run.endAtMs === undefined);
+  }
+  if (series !== all[0]) return undefined;
+  const due = { fromMs: series.dueOf(eventMs), toMs: series.dueOf(eventMs) + 1 };
+  return causeAt(await load(due), due);
+}
 
 /** Explains an every-node job through its copies. Stale reads are fine, because this node has just read the parent. */
 async function explainOnNodes(backend: Backend, reader: Reader, parent: Omit<Facts, "runs">, moment: Moment): Promise<Cause | undefined> {

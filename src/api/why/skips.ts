@@ -9,15 +9,17 @@ import { scheduleInWords } from "../../schedule/words.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { PastState } from "./past-state.ts";
 import { runNow } from "./blockers.ts";
+import { eventOf } from "./due-times.ts";
 import type { Cause, Facts } from "./facts.ts";
 
 export function explainPlannedSkip({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
   const { skips = [], nextRunAtMs } = job.skipping ?? {};
-  const skip = skips.find(({ atMs }) => atMs === dueAtMs);
+  const eventMs = eventOf(job, dueAtMs);
+  const skip = skips.find(({ atMs }) => atMs === eventMs);
   if (skip === undefined) return undefined;
   const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.seenFrom(nowMs, nextRunAtMs)}.`;
   const text = `The run at ${clock.at(dueAtMs)} will be skipped, as requested ${sentence(skipNote(skip))}${after}`;
-  const which = skip === skips[0] ? [] : ["--at", formatInstant(dueAtMs)];
+  const which = skip === skips[0] ? [] : ["--at", formatInstant(eventMs)];
   return { code: "skipped", text, next: `${advice`job skip ${job.jobId} --undo ${which}`} lets it run`, dueAtMs };
 }
 

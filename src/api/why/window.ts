@@ -36,7 +36,7 @@ export function explainEnded(facts: Facts, schedule: DueTimes | undefined): Caus
     const text = `Its schedule ended at ${clock.at(endMs)}, so the job is finished: nothing is due after that.`;
     return explainRemoved(facts, spec) ?? { code, text, next: `${again} a later \`--end-at\`` };
   }
-  if (runsMax === undefined) return undefined;
+  if (runsMax === undefined || isOver) return undefined;
   return { code, text: `It had reached its limit of ${runsText(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
 }
 

@@ -19,7 +19,7 @@ export function addExport(job: Command, context: Context): void {
     .option("--out <file>", "write to this file instead of standard output; only you can read it, since payloads may be secret")
     .action(async (flags: Flags) => {
       const filter = listFilterOf(flags, filtersFor.definitions);
-      const [client, left] = [context.connect(flags), new LeftBehind()];
+      const [client, left] = [context.connect(flags), new LeftBehind(context.io.system.wallMs())];
       const jobs = definitions(client, filter, left);
       if (flags.out !== undefined && flags.out !== "-") await toFile(jobs, flags.out, flags, context);
       else await print(jobs, context);

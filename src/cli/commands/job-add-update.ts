@@ -38,6 +38,7 @@ Examples:
   pawl job add --id report --when "weekdays at 9:00" --tz Europe/Berlin -- sh -c 'report | mail boss'
   pawl job add --id ping --every 5m --url https://example.com/ping
   pawl job add --id load --after extract --image ghcr.io/acme/load:3 -- load --all
+  pawl job add --id standup --rrule DTSTART:20270301T090000 --rrule RRULE:FREQ=WEEKLY --tz Europe/Berlin --before 10m -- ./remind
   pawl job add --in 10s -- echo hello
   pawl job add --file job.json`;
 
@@ -62,7 +63,7 @@ export function addDefine(job: Command, context: Context): void {
     .action((words: string[], options: Flags) => add(words, options, context));
   withBody(job.command("update").argument("<job>").argument("[command...]", "the command to run, after --"), false)
     .description("change a job; whatever you leave out stays as it is")
-    .option("--unset <field>", "reset a field, like description, retry.jitter or labels.team", collect)
+    .option("--unset <field>", "reset a field, like description, schedule.before or labels.team", collect)
     .addHelpText("after", updateExamples)
     .action((id: string, words: string[], options: Flags) => update(id, words, options, context));
 }
@@ -87,7 +88,7 @@ async function add(words: readonly string[], flags: Flags, context: Context): Pr
   const why = await whyNow(done.job_id, client);
   const ownTimes = ownTimesNote(done.job_id, body);
   if (ownTimes !== undefined) context.io.stderr.write(`${ownTimes}\n`);
-  else if (flags.when === undefined) printNextRun(done, why, context);
+  else if ((flags.when ?? flags.rrule ?? flags.before) === undefined) printNextRun(done, why, context);
   else await printSchedule(done.job_id, client, context);
   tellBlockers(why?.blocked_by, context);
   if (why?.blocked_by === undefined) await tellPlaces(body.placement, client, context);
@@ -124,7 +125,7 @@ async function update(id: string, words: readonly string[], flags: Flags, contex
   showDone(await updateWithRetry(client, id, typed, flags.in === undefined ? undefined : inputs.nowMs), flags, context);
   if (flags.json) return;
   warnOfShellSyntax(id, inputs.argv, context);
-  if (flags.when !== undefined) await printSchedule(id, client, context);
+  if ((flags.when ?? flags.rrule ?? flags.before) !== undefined) await printSchedule(id, client, context);
   const isRescheduled = ("schedule" in typed.fields || "schedule_time" in typed.fields) && !("every_node" in typed.fields);
   if (isRescheduled) await warnIfEveryNode(id, client, context);
   const blockers = await blockersOf(id, client);
@@ -189,6 +190,8 @@ function withBody(command: Command, isNewJob: boolean): Command {
     .option("--file <file>", "read the job from JSON, as `pawl job get --json` prints it; - for standard input")
     .option("--when <words>", 'the schedule in English, like "weekdays at 9:30" or "in 2 hours"')
     .option("--cron <expression>", 'cron expression in quotes, like "0 3 * * *"; repeat it for several', collect)
+    .option("--rrule <line>", "a line of a recurrence rule, like DTSTART:20270301T090000 or RRULE:FREQ=WEEKLY; repeat it for each", collect)
+    .option("--before <duration>", "run this long before each time of the schedule, like 10m or 1d")
     .option("--tz <zone>", "time zone of the schedule, like Europe/Berlin; UTC by default")
     .option("--dst-gap <policy>", "if daylight saving time skips the time: run_at_gap_end or skip")
     .option("--dst-overlap <policy>", "if daylight saving time repeats the time: first, second or both")

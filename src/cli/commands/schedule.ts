@@ -4,27 +4,32 @@
 
 import { Option } from "commander";
 import type { Command } from "commander";
+import { checkEventsAhead } from "../../api/job-input/before.ts";
 import { withoutPhrase } from "../../api/job-input/phrases.ts";
 import { scheduleSpecOf } from "../../api/job-input/schedule.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { Schedule } from "../../client/index.ts";
-import type { CalendarUse, GapPolicy, OverlapPolicy } from "../../definition/spec.ts";
+import type { GapPolicy, OverlapPolicy } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { hashText } from "../../base/checksum.ts";
 import { holidayPolicies, namedCalendarDays } from "../../schedule/holidays.ts";
 import type { HolidayPolicy } from "../../schedule/holidays.ts";
 import { daysOffNote, EXAMPLE_ID, exampleNote } from "../../schedule/previewnotes.ts";
-import { compileSchedule, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
-import type { DueTimes, ScheduleSpec } from "../../schedule/schedule.ts";
+import { timezoneOf, type ScheduleSpec } from "../../schedule/schedule.ts";
+import { previewRuns } from "../../schedule/series.ts";
 import { hasHash } from "../../schedule/spread.ts";
 import { scheduleInWords } from "../../schedule/words.ts";
 import type { Context, GlobalOptions } from "../context.ts";
+import { collect } from "../flags/job-fields.ts";
+import { defined } from "../flags/payload.ts";
 import { plain } from "../output.ts";
 import { upcomingText } from "../format/timestamps.ts";
 import { addScheduleReset } from "./schedule-reset.ts";
 
 type NextOptions = GlobalOptions & {
+  readonly rrule?: readonly string[];
+  readonly before?: string;
   readonly tz?: string;
   readonly after?: string;
   readonly count: string;
@@ -35,23 +40,20 @@ type NextOptions = GlobalOptions & {
   readonly jobId?: string;
 };
 
-type Times = { readonly instants: readonly string[]; readonly notes: readonly string[]; readonly zone?: string | undefined };
+type Run = { readonly at: string; readonly event_time?: string | undefined };
+type Times = { readonly runs: readonly Run[]; readonly notes: readonly string[]; readonly zone: string };
 
 export function addSchedule(program: Command, context: Context): void {
-  const schedule = program.command("schedule").description("check when a cron expression or a schedule in words fires");
-  withOptions(schedule.command("next").argument("<expression>"))
+  const schedule = program.command("schedule").description("check when a cron expression, a rule or a schedule in words fires");
+  const showing = (find: typeof computed) => async (expression: string | undefined, _options: unknown, command: Command) => {
+    const options = command.optsWithGlobals<NextOptions>();
+    show(await find(scheduleOf(expression, options), options, context), options, context);
+  };
+  withOptions(schedule.command("next"))
     .description("print the next runs; only --calendar needs a server")
     .addHelpText("after", '\nExamples:\n  pawl schedule next "0 9 * * 1-5" --tz Europe/Berlin\n  pawl schedule next "Mondays at noon"')
-    .action(async (expression: string, _options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<NextOptions>();
-      show(expression, await computed(expression, options, context), options, context);
-    });
-  withOptions(schedule.command("preview").argument("<expression>"))
-    .description("ask a server for the next runs")
-    .action(async (expression: string, _options: unknown, command: Command) => {
-      const options = command.optsWithGlobals<NextOptions>();
-      show(expression, await previewed(expression, options, context), options, context);
-    });
+    .action(showing(computed));
+  withOptions(schedule.command("preview")).description("ask a server for the next runs").action(showing(previewed));
   addScheduleReset(schedule, context);
 }
 
@@ -59,6 +61,9 @@ function withOptions(command: Command): Command {
   const gap = new Option("--dst-gap <policy>", "for times that daylight saving time skips");
   const overlap = new Option("--dst-overlap <policy>", "for times that daylight saving time repeats");
   return command
+    .argument("[expression]")
+    .option("--rrule <line>", "instead of an expression, a line of a recurrence rule; repeat it for each", collect)
+    .option("--before <duration>", "run this long before each time")
     .option("--tz <zone>", "time zone, like Europe/Berlin; UTC by default")
     .option("--after <time>", "start after this time; now by default")
     .option("--count <n>", "how many runs to print", "5")
@@ -69,19 +74,14 @@ function withOptions(command: Command): Command {
     .addOption(overlap.choices(["first", "second", "both"]).default("first"));
 }
 
-/** UTC instants strictly after --after, else after now; fewer than --count when the schedule ends. */
-async function computed(expression: string, options: NextOptions, context: Context): Promise<Times> {
-  if (isPhrase(expression)) return ofPhrase(expression, options, context);
-  const isExample = options.jobId === undefined && hasHash(expression);
-  const idHash = hashText(options.jobId ?? EXAMPLE_ID);
-  const rule = parseCron(expression, options.tz, options.dstGap, options.dstOverlap, idHash);
-  const count = countOf(options.count);
-  const afterMs = options.after === undefined ? context.io.system.wallMs() : parseInstant(options.after, "--after");
-  const calendar = await calendarOf(options, context);
-  const spec: ScheduleSpec = calendar === undefined ? rule : { kind: "any", of: [rule], calendar };
-  const found = firstTimes(compileSchedule(spec), afterMs, count);
-  const notes = [isExample ? exampleNote : undefined, daysOffNote(spec, afterMs, found.at(-1))];
-  return { instants: found.map(formatInstant), notes: notes.filter((note) => note !== undefined) };
+/** An interval refuses DST policies, so a schedule only gets them if they aren't the defaults. */
+function scheduleOf(expression: string | undefined, options: NextOptions): Schedule {
+  const { rrule, before, tz: timezone, dstGap: gap, dstOverlap: overlap, calendar: name, onHoliday } = options;
+  if ((expression === undefined) === (rrule === undefined)) throw new PawlError("invalid", "give either an expression or --rrule");
+  if (name === undefined && onHoliday !== undefined) throw new PawlError("invalid", "--on-holiday needs --calendar");
+  const times = expression === undefined ? { rrule } : isPhrase(expression) ? { when: expression } : { cron: expression };
+  const dst = gap === "run_at_gap_end" && overlap === "first" ? undefined : { gap, overlap };
+  return defined({ ...times, timezone, dst, before, calendar: name && defined({ name, on_holiday: onHoliday }) });
 }
 
 /** No cron expression begins with a word, a time of day or a date. */
@@ -89,53 +89,38 @@ function isPhrase(text: string): boolean {
   return /^\s*(?:[a-z]{2,}(?:[ ,-]|$)|\d+(?::|st|nd|rd|th| ?[ap]m| [a-z]{4,}|\/\d+ at\b)|\d{4}-)/i.test(text);
 }
 
-async function ofPhrase(phrase: string, options: NextOptions, context: Context): Promise<Times> {
+/** UTC instants strictly after --after, else after now; fewer than --count when the schedule ends. */
+async function computed(given: Schedule, options: NextOptions, context: Context): Promise<Times> {
+  const { jobId, after } = options;
   const nowMs = context.io.system.wallMs();
-  const body = withoutPhrase(timesOf(phrase, options), { nowMs });
-  if (body.at_boot === true) return { instants: [], notes: ["At boot, which has no fixed times"] };
-  if ((body.calendar ?? options.calendar ?? options.onHoliday) !== undefined) return previewed(phrase, options, context);
-  const spec = scheduleSpecOf(body);
-  const schedule = options.jobId === undefined ? compileSchedule(spec) : scheduleOfJob(spec, hashText(options.jobId));
-  const afterMs = options.after === undefined ? nowMs - 1 : parseInstant(options.after, "--after");
-  const found = firstTimes(schedule, afterMs, Math.min(countOf(options.count), body.max_executions ?? Number.POSITIVE_INFINITY));
-  return { instants: found.map(formatInstant), notes: [scheduleInWords(spec)], zone: spec.kind === "at" ? options.tz : timezoneOf(spec) };
+  const body = withoutPhrase(given, { nowMs });
+  if (body.at_boot === true) return { runs: [], notes: ["At boot, which has no fixed times"], zone: "UTC" };
+  if (given.when !== undefined && body.calendar !== undefined) return previewed(given, options, context);
+  const spec = await withDays(scheduleSpecOf(body, jobId ?? EXAMPLE_ID), options, context);
+  if (spec.kind === "any") checkEventsAhead(spec, nowMs);
+  const afterMs = after === undefined ? nowMs - Number(given.when !== undefined) : parseInstant(after, "--after");
+  const count = Math.min(countOf(options.count), body.max_executions ?? Number.POSITIVE_INFINITY);
+  const found = [...previewRuns(spec, jobId === undefined ? undefined : hashText(jobId), afterMs, after === undefined).take(count)];
+  const notes = [
+    given.cron === undefined ? scheduleInWords(spec) : jobId === undefined && hasHash(given.cron) ? exampleNote : undefined,
+    daysOffNote(spec, afterMs, found.at(-1)?.eventMs ?? found.at(-1)?.dueMs),
+  ];
+  const runs = found.map(({ dueMs, eventMs }) => ({ at: formatInstant(dueMs), ...(eventMs && { event_time: formatInstant(eventMs) }) }));
+  return { runs, notes: notes.filter((note) => note !== undefined), zone: timezoneOf(spec) };
 }
 
-function firstTimes(schedule: DueTimes, afterMs: number, count: number): number[] {
-  const found: number[] = [];
-  let atMs = schedule.nextAfter(afterMs);
-  for (; atMs !== undefined && found.length < count; atMs = schedule.nextAfter(atMs)) found.push(atMs);
-  return found;
+async function withDays(spec: ScheduleSpec, options: NextOptions, context: Context): Promise<ScheduleSpec> {
+  if (spec.kind !== "any" || spec.calendar === undefined) return spec;
+  const { dates, weekend } = await context.connect(options).calendars.get(spec.calendar.name);
+  return { ...spec, calendar: { ...spec.calendar, days: namedCalendarDays(dates, weekend) } };
 }
 
-/** An interval refuses DST policies, so a phrase only gets them if they aren't the defaults. */
-function timesOf(expression: string, { tz, dstGap: gap, dstOverlap: overlap }: NextOptions): Schedule {
-  const zone = tz === undefined ? {} : { timezone: tz };
-  if (!isPhrase(expression)) return { cron: expression, ...zone, dst: { gap, overlap } };
-  return { when: expression, ...zone, ...((gap !== "run_at_gap_end" || overlap !== "first") && { dst: { gap, overlap } }) };
-}
-
-async function calendarOf(options: NextOptions, context: Context): Promise<CalendarUse | undefined> {
-  const { calendar: name, onHoliday = "skip" } = options;
-  if (name === undefined && options.onHoliday !== undefined) throw new PawlError("invalid", "--on-holiday needs --calendar");
-  if (name === undefined) return undefined;
-  const { dates, weekend } = await context.connect(options).calendars.get(name);
-  return { name, onHoliday, days: namedCalendarDays(dates, weekend) };
-}
-
-async function previewed(expression: string, options: NextOptions, context: Context): Promise<Times> {
-  const { calendar: name, onHoliday, jobId } = options;
-  if (name === undefined && onHoliday !== undefined) throw new PawlError("invalid", "--on-holiday needs --calendar");
-  const [result] = await context.connect(options).schedules.preview([{
-    ...timesOf(expression, options),
-    ...(name === undefined ? {} : { calendar: { name, ...(onHoliday === undefined ? {} : { on_holiday: onHoliday }) } }),
-    ...(jobId === undefined ? {} : { job_id: jobId }),
-    count: countOf(options.count),
-    ...(options.after === undefined ? {} : { after: options.after }),
-  }]);
+async function previewed(given: Schedule, options: NextOptions, context: Context): Promise<Times> {
+  const asked = { ...given, ...defined({ job_id: options.jobId, count: countOf(options.count), after: options.after }) };
+  const [result] = await context.connect(options).schedules.preview([asked]);
   if (result && "next" in result) {
-    const reading = isPhrase(expression) && result.text !== undefined ? [result.text] : [];
-    return { instants: result.next, notes: [...reading, ...(result.notes ?? [])] };
+    const runs = result.next.map((at, index) => ({ at, event_time: result.events?.[index] }));
+    return { runs, notes: [...(given.cron === undefined ? [result.text] : []), ...(result.notes ?? [])], zone: zoneIn(given) };
   }
   throw new PawlError("invalid", result?.error.detail ?? "the server returned no result", { field: result?.error.field });
 }
@@ -146,15 +131,15 @@ function countOf(text: string): number {
   throw new PawlError("invalid", `--count: expected 1 to ${limits.previewCountMax}, got ${JSON.stringify(text)}`);
 }
 
-/** An expression can name its own zone: "CRON_TZ=Asia/Tokyo 0 9 * * *". */
-function zoneIn(expression: string, { tz }: NextOptions): string {
-  return tz ?? /^\s*(?:CRON_)?TZ=(\S+)/.exec(expression)?.[1] ?? "UTC";
+/** An expression or a rule can name its own zone: "CRON_TZ=Asia/Tokyo 0 9 * * *". */
+function zoneIn({ cron, rrule = [] }: Schedule): string {
+  return /(?:^\s*(?:CRON_)?TZ|DTSTART\S*;TZID)="?([^\s:;"]+)/.exec(cron ?? [rrule].flat().join("\n"))?.[1] ?? "UTC";
 }
 
-function show(expression: string, { instants, notes, zone }: Times, options: NextOptions, { io, out }: Context): void {
-  const there = zone ?? zoneIn(expression, options);
-  const forPeople = (instant: string): string => plain(upcomingText(instant, there, io.system.wallMs(), io.env));
-  if (options.json) out.json(instants);
-  else instants.forEach((instant) => out.line(io.stdout.isTTY === true ? forPeople(instant) : instant));
+function show({ runs, notes, zone }: Times, { json, before, tz = zone }: NextOptions, { io, out }: Context): void {
+  const forPeople = ({ at, event_time: event }: Run): string => plain(upcomingText(at, tz, io.system.wallMs(), io.env, event));
+  const forScripts = ({ at, event_time: event }: Run): string => (event === undefined ? at : `${at} ${event}`);
+  if (json) out.json(before === undefined ? runs.map(({ at }) => at) : runs);
+  else for (const run of runs) out.line(io.stdout.isTTY === true ? forPeople(run) : forScripts(run));
   for (const note of notes) io.stderr.write(`${plain(note)}\n`);
 }

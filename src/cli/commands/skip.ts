@@ -19,7 +19,7 @@ export function addSkip(job: Command, context: Context): void {
     .command("skip")
     .argument("<job>")
     .description("skip a job's next run, or a later one")
-    .option("--at <time>", "the run's time, like 21:00 (today) or 2027-01-01T03:00")
+    .option("--at <time>", "the run's time, or with --before its event's, like 21:00 (today) or 2027-01-01T03:00")
     .option("--tz <zone>", "the time zone of --at; the job's by default")
     .option("--reason <text>", "the reason; shown with the job and kept in its history")
     .option("--undo", "undo the earliest skip, or the one at --at")

@@ -73,7 +73,8 @@ const flagsByField: ReadonlyMap<string, readonly string[]> = new Map([
   ...leavesOf(allFields).map(({ path, flag }) => [path, flag?.split(" ", 1) ?? []] as const),
   ...Object.entries({
     "job_id": ["--id", "--job-id", "--job"], "job_type": ["--type"], "timezone": ["--tz"], "schedule_time": ["--at", "--in"],
-    "schedule": ["--cron", "--every", "--when"], "schedule.any_of": ["--cron"], "schedule.dst": ["--dst-gap", "--dst-overlap"],
+    "schedule": ["--cron", "--every", "--when", "--rrule"], "schedule.any_of": ["--cron"], "schedule.at": ["--at", "--in"],
+    "schedule.dst": ["--dst-gap", "--dst-overlap"],
     "gap": ["--dst-gap"], "schedule.dst.overlap": ["--dst-overlap"], "schedule.calendar.name": ["--calendar"],
     "depends_on": ["--after"], "misfire": ["--misfire"], "headers": ["--header"], "node_id": ["--node"], "principal": ["--by"],
     "at_most_every": ["--every"], "alert.match.job_id": ["--match"], "alert.match.labels": ["--label"], "payload.to": ["--email"],
@@ -94,8 +95,14 @@ function flagsOf(field: string): readonly string[] {
   });
 }
 
-/** Matches a quoted string, a leading "field:" prefix, or a field name within a sentence. */
-const QUOTED_OR_FIELD = /"(?:[^"\\]|\\.)*"|(?<=^|; )([a-z_]+(?:[.[][^:;"]*)?)(?=: )|(?<= )([a-z]+(?:_[a-z]+)+|timezone)(?=[ ,;]|$)/g;
+/** These names are also English words, so they only count in a pair, as in "use every or cron". */
+const KIND = "(?:cron|every|rrule|before)";
+/** Matches a quoted string, a leading "field:" prefix, a field name within a sentence, or one of those names. */
+const QUOTED_OR_FIELD = new RegExp(
+  String.raw`"(?:[^"\\]|\\.)*"|(?<=^|; )([a-z_]+(?:[.[][^:;"]*)?)(?=: )|(?<= )([a-z]+(?:_[a-z]+)+|timezone)(?=[ ,;]|$)` +
+    String.raw`|\b(${KIND}(?= or ${KIND}\b)|(?<=\b${KIND} or )${KIND})\b`,
+  "g",
+);
 
 /** Replaces field names in an error message with flags. If --file or --unset was given, it uses only flags that the user typed. */
 function withFlags(message: string, { command, argv }: Invocation): string {
@@ -113,7 +120,8 @@ function withFlags(message: string, { command, argv }: Invocation): string {
   const mention = (field: string): string | undefined => (namesFields ? undefined : flagsOf(field).slice(0, 1).find(has));
   // Drop the "job_type:" prefix unless the user set the type explicitly. Usually the type is inferred from the command or URL.
   const text = namesFields || typed.includes("--type") ? message : message.replace(/^job_type: /, "");
-  return text.replace(QUOTED_OR_FIELD, (found, first?: string, later?: string) => {
+  return text.replace(QUOTED_OR_FIELD, (found, first?: string, later?: string, kind?: string) => {
+    if (kind !== undefined) return namesFields ? found : `--${kind}`;
     return (first === undefined ? undefined : subject(first)) ?? (later === undefined ? undefined : mention(later)) ?? found;
   });
 }
@@ -126,7 +134,7 @@ export function inOwnWords(error: unknown, invocation: Invocation | undefined): 
   if (!(error instanceof PawlError)) return error;
   const { code, field, outcome, reason } = error;
   const text = refusalText(error);
-  const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large"].includes(code);
+  const isAboutInput = field !== undefined && ["invalid", "unprocessable", "too_large", "upgrade_pending"].includes(code);
   const message = isAboutInput && invocation !== undefined ? withFlags(text, invocation) : text;
   return new PawlError(code, message, { field, outcome, reason, cause: error });
 }

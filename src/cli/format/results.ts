@@ -1,7 +1,7 @@
 // Prints command results. Extra notes, such as a job's next run and its blockers, go to stderr to keep stdout clean.
 
 import { PawlError } from "../../base/errors.ts";
-import type { Client, Placement, Submitted, Why } from "../../client/index.ts";
+import type { Client, Job, Occurrence, Placement, Submitted, Why } from "../../client/index.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { plain } from "../output.ts";
 import { stillEveryNodeNote } from "../flags/placement.ts";
@@ -53,16 +53,30 @@ export function printNextRun({ next_run: at, timezone }: Omit<Submitted, "status
 
 const TIMES_SHOWN = 3;
 
-/** Shows how a --when phrase was understood: Pawl's description of the schedule, and its next times. */
+/** Shows how a phrase or a series was understood: Pawl's description of the schedule, and its next times. */
 export async function printSchedule(jobId: string, client: Client, { io, clock }: Context): Promise<void> {
+  const fromMs = clock.nowMs() - NOW_MS;
   const job = await bestEffort(client.jobs.get(jobId));
   if (job === undefined) return;
   const { schedule, schedule_text: text = "", schedule_time: at } = job;
-  const [preview] = (schedule && (await bestEffort(client.schedules.preview([{ ...schedule, job_id: jobId, count: TIMES_SHOWN }])))) ?? [];
-  const instants = preview !== undefined && "next" in preview ? preview.next : [job.next_run ?? at ?? []].flat();
+  const runs = (await bestEffort(nextRuns(job, fromMs, client))) ?? [job.next_run ?? at ?? []].flat().map((each): Run => ({ at: each }));
   const zone = schedule?.timezone ?? schedule?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  const times = instants.map((each) => `  ${upcomingText(each, zone, clock.nowMs(), io.stderr.isTTY === true ? io.env : undefined)}`);
-  for (const line of [text, ...times]) io.stderr.write(`${plain(line)}\n`);
+  const env = io.stderr.isTTY === true ? io.env : undefined;
+  const times = runs.map((run) => upcomingText(run.at, zone, clock.nowMs(), env, run.event_time));
+  const none = job.status === "paused" ? "it is paused" : "it has no runs left";
+  io.stderr.write(`${[text, ...(times.length === 0 ? [none] : times)].map((line) => plain(line)).join("\n  ")}\n`);
+}
+
+type Run = Pick<Occurrence, "at" | "event_time">;
+
+/** A preview can't know which events have had their run. */
+async function nextRuns({ job_id: id, schedule }: Job, fromMs: number, { jobs, schedules }: Client): Promise<Run[] | undefined> {
+  if (schedule?.before !== undefined) {
+    const found = await jobs.occurrences(id, { from: new Date(fromMs).toISOString(), limit: TIMES_SHOWN });
+    return found.filter(({ status, event_time: event }) => event !== undefined && status !== "skipped" && status !== "cancelled");
+  }
+  const [preview] = schedule === null ? [] : await schedules.preview([{ ...schedule, job_id: id, count: TIMES_SHOWN }]);
+  return preview !== undefined && "next" in preview ? preview.next.map((at) => ({ at })) : undefined;
 }
 
 export async function warnIfEveryNode(jobId: string, client: Client, { io }: Context): Promise<void> {

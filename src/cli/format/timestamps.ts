@@ -60,7 +60,7 @@ export function instantOfShown(text: string, env: Env): string | undefined {
 }
 
 /** Returns text like "Mon 2026-11-23 09:00:00 Europe/Berlin, in 1 d 22 h". With `env`, adds the local time if it differs. */
-export function upcomingText(instant: string, zone: string, nowMs: number, env: Env | undefined): string {
+export function upcomingText(instant: string, zone: string, nowMs: number, env: Env | undefined, event?: string): string {
   const inMs = Date.parse(instant) - nowMs;
   const distance = inMs < 0 ? `${roughDuration(-inMs)} ago` : `in ${roughDuration(inMs)}`;
   const there = localTime(instant, zone);
@@ -68,5 +68,7 @@ export function upcomingText(instant: string, zone: string, nowMs: number, env: 
   const here = (env && ownTime(instant, env)) ?? there;
   const isSameDay = here.day === there.day;
   const own = isSameDay && here.time === there.time ? "" : ` (${isSameDay ? "" : `${here.weekday} `}${here.time} ${here.zone} your time)`;
-  return `${there.weekday} ${there.day} ${there.time} ${zone}${own}, ${distance}`;
+  const ahead = event === undefined ? undefined : localTime(event, zone);
+  const reason = ahead && `, for the event at ${ahead.day === there.day ? "" : `${ahead.weekday} ${ahead.day} `}${ahead.time}`;
+  return `${there.weekday} ${there.day} ${there.time} ${zone}${own}, ${distance}${reason ?? ""}`;
 }

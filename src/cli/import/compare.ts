@@ -15,7 +15,7 @@ import { allFields, groupNames, type FieldValues } from "../../definition/table.
 import { everything, type Rights } from "../../jobs/access.ts";
 
 /** Mutually exclusive schedule kinds: setting one replaces the others. */
-const kindNames: ReadonlySet<string> = new Set(["cron", "every", "any_of", "at_boot"]);
+const kindNames: ReadonlySet<string> = new Set(["cron", "every", "rrule", "at", "any_of", "at_boot"]);
 const checkJob = bodyCheck(newJob, "the job", submissionOf);
 
 /** Parses and validates a job offline, filling in the server's defaults. `rights` determines the default namespace. */
@@ -47,7 +47,7 @@ export function differences(wanted: NewJob, existing: Job): (keyof NewJob)[] {
     paused: existing.status === "paused",
     schedule_time: existing.schedule === null ? existing.schedule_time : undefined,
   };
-  const own: FieldValues = definitionOf({ ...existing, status: "scheduled" }) ?? {};
+  const own: FieldValues = definitionOf({ ...existing, status: "scheduled", running: 0 }) ?? {};
   const dropped = allFields.filter(({ name, optional }) => optional && name in own && !(name in wanted)).map(({ name }) => name);
   const names = [...Object.keys(wanted), ...dropped] as (keyof NewJob)[];
   return names.filter((name) => !isDeepStrictEqual(wanted[name], current[name]));

@@ -57,7 +57,7 @@ export function runsOnEveryNode(job: Fields): boolean {
 }
 
 export function recursWithOverlap(job: Fields): boolean {
-  const isRecurring = ["cron", "every", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
+  const isRecurring = ["cron", "every", "rrule", "any_of", "when"].some((key) => key in recordIn(job, "schedule"));
   return job["overlap"] === "allow" && (isRecurring || job["depends_on"] !== undefined);
 }
 

@@ -20,7 +20,7 @@ export function isPerJobError(error: unknown): error is PawlError {
 
 /** Excludes every-node jobs. Such a job never runs itself; only its copies on the nodes do. */
 export function isBackfillable({ schedule, copies }: ListedJob): boolean {
-  return schedule !== null && schedule.at_boot !== true && schedule.after_end !== true && copies === undefined;
+  return schedule !== null && !schedule.at_boot && !schedule.after_end && schedule.before === undefined && copies === undefined;
 }
 
 export function nextPoll({ io }: Context): Promise<void> {

@@ -6,7 +6,9 @@ type Sections = Readonly<Record<string, string>>;
 const jobSections: Sections = {
   "Common options:": "--id --when --cron --tz --every --at --in --url --timeout --max-attempts --tag --unset --file",
   "What to run:": "--stdin --method --header --body --image --container-user --template --type --payload --input",
-  "When to run:": "--after --after-end --start-at --end-at --max-executions --jitter --anchor --calendar --on-holiday --dst- --paused",
+  "When to run:":
+    "--rrule --before --expires --after --after-end --start-at --end-at --max-executions --jitter " +
+    "--anchor --calendar --on-holiday --dst- --paused",
   "Where to run:": "--node --every-node --at-boot",
   "Failures, overlaps and missed runs:":
     "--retry-delay --heartbeat-timeout --give-up-on-timeout --wait-for-target --lost-if-evicted --at-most-once --overlap --misfire",

@@ -12,6 +12,7 @@ import type { ReportProblem, RunAdder, Takeover } from "./run-adder.ts";
 export type PendingWork = { readonly from: string | null; readonly runs: WaitingRun[] };
 
 const GONE = "it isn't in the backup, so add it again; if it had begun, first check what it did, because it starts over";
+const AHEAD = "it runs ahead of its events, so its gap can't be backfilled; `pawl job history` shows the runs that it lacks";
 const HELD_UP = "it is held up, so its gap isn't filled yet; see `pawl job why`, and repeat this command once it has started";
 
 export class GapFiller {
@@ -61,6 +62,7 @@ export class GapFiller {
       .sort();
     if (isOneOff(job)) return this.fillOneOff(job, from, times.length > 0);
     if (job.depends_on !== undefined && from !== null) this.lost(id, from);
+    if (job.schedule?.before !== undefined && from !== null && (await this.gapOf(id, from))) this.report(id, AHEAD);
     if (!isBackfillable(job)) return;
     for (const at of times) {
       // These runs were all queued together originally, so they needn't wait for each other.

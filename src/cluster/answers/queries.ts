@@ -7,6 +7,7 @@
 
 import { listHolds } from "./holds.ts";
 import { executionId, parseExecutionId, tokenText } from "../../base/token.ts";
+import { mayHaveEvents, withEvent } from "../../jobs/events.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { predecessorsOf } from "../../jobs/lineage.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
@@ -362,7 +363,9 @@ export class Queries {
       return true;
     });
     if (at === undefined) throw noJob(jobId);
-    return this.executions.ofJob(read, jobId, at, filter, limit, cursor);
+    const page = await this.executions.ofJob(read, jobId, at, filter, limit, cursor);
+    if (at.job !== 0 && !mayHaveEvents(this.state, at.job)) return page;
+    return { ...page, items: page.items.map((run) => withEvent(this.state, run)) };
   }
 
   /** Who may see little among much would turn one empty page after the other: he has more time for the first that has something. */

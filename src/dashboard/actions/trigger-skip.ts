@@ -94,7 +94,8 @@ function atOption(at: string | undefined): readonly string[] {
 export function noNextRunText({ schedule, running, skips, executions_made: made = 0 }: Job): string {
   const willRepeat = schedule?.after_end === true && running > 0 && made < (schedule.max_executions ?? Infinity);
   if (willRepeat) return `It is due again ${formatIsoDuration(schedule.every ?? "")} after this run ends.`;
-  return skips === undefined ? "It won't run again." : "Its last run will be skipped.";
+  if (skips !== undefined) return "Its last run will be skipped.";
+  return running > 0 ? "This is its last run." : "It won't run again.";
 }
 
 /** Returns one line per input, like "month", or "region=eu" if it has a default. */

@@ -12,6 +12,9 @@ const OPTIONS: Readonly<Record<string, string>> = {
   schedule_time: "--at",
   "schedule.when": "--when",
   "schedule.cron": "--cron",
+  "schedule.rrule": "--rrule",
+  "schedule.at": "--at",
+  "schedule.before": "--before",
   "schedule.timezone": "--tz",
   "schedule.every": "--every",
   "schedule.after_end": "--after-end",
@@ -75,6 +78,8 @@ function splitPayload(type: unknown, payload: unknown): { readonly argv?: readon
 function flatten(fields: Fields): readonly (readonly [string, unknown])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, unknown])[] => {
     if (!NESTED.includes(name) || !isObject(value)) return [[name, value]];
-    return Object.entries(value).map(([part, each]) => [`${name}.${part}`, each]);
+    return Object.entries(value).flatMap(([part, each]) =>
+      (part === "rrule" ? [each].flat() : [each]).map((one) => [`${name}.${part}`, one] as const),
+    );
   });
 }

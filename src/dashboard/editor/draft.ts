@@ -33,10 +33,10 @@ export function changesOf(original: Fields, edited: Fields): Fields {
     changes[name] = MERGED.has(name) && isObject(before) && isObject(after) ? changesOf(before, after) : (after ?? null);
   }
   // A schedule of another kind doesn't inherit the time zone, so it is sent whole.
-  return ["cron", "every"].some((kind) => kind in edited && !(kind in original)) ? { ...changes, ...edited } : changes;
+  return ["cron", "every", "rrule", "at"].some((kind) => kind in edited && !(kind in original)) ? { ...changes, ...edited } : changes;
 }
 
-const KINDS = ["cron", "every", "any_of", "when", "at_boot"];
+const KINDS = ["cron", "every", "rrule", "at", "any_of", "when", "at_boot"];
 
 /** Three-way merge. `mine` wins where both sides changed the same value. */
 export function rebaseDraft(original: Fields, mine: Fields, theirs: Fields): Fields {

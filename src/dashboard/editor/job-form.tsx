@@ -17,7 +17,7 @@ import { ErrorText, Section } from "../ui/page-layout.tsx";
 import { MultilineField } from "./multiline-field.tsx";
 import { NextTimes } from "./schedule-preview.tsx";
 import { Request } from "./http-fields.tsx";
-import { ScheduleFields, ScheduleOptions } from "./schedule-fields.tsx";
+import { BeforeField, ScheduleFields, ScheduleOptions } from "./schedule-fields.tsx";
 import { UpstreamList, RunsAfter, type Upstreams } from "./dependency-field.tsx";
 import { InputsField } from "../jobs/upcoming-runs.tsx";
 import { AlertFields } from "../alerts/alert-form.tsx";
@@ -57,7 +57,7 @@ export function JobForm({ fields, set, isNew = false, isChanged }: FormProps & {
             <Target {...shared} isTypeChosen={isTypeChosen} />
             <TriggerFields {...shared} isNew={isNew} />
           </div>
-          <NextRuns fields={fields} />
+          <NextRuns fields={fields} isNew={isNew} />
         </div>
         <TypeOptions {...shared} chosen={() => setTypeChosen(true)} />
         <TriggerOptions {...shared} isNew={isNew} />
@@ -197,10 +197,11 @@ function Encoding({ fields, change }: PartProps) {
 }
 
 type Schedule = NonNullable<Job["schedule"]>;
-const BOUNDS = new Set(["start_at", "end_at", "jitter", "max_executions", "calendar"]);
+const BOUNDS = new Set(["start_at", "end_at", "jitter", "max_executions", "calendar", "before"]);
 const scheduleModes = {
   cron: "In words or cron",
   every: "At an interval",
+  rrule: "Like a calendar event",
   once: "Once",
   after: "After other jobs",
   boot: "When a machine boots",
@@ -210,10 +211,17 @@ type ScheduleMode = keyof typeof scheduleModes;
 
 function modeOf(schedule: Schedule | undefined, upstreams: Upstreams | undefined): ScheduleMode {
   if (upstreams !== undefined) return "after";
-  if (schedule === undefined) return "once";
+  if (schedule === undefined || schedule.at !== undefined) return "once";
+  if (schedule.rrule !== undefined) return "rrule";
   if (schedule.at_boot) return "boot";
   if (schedule.any_of !== undefined) return "several";
   return schedule.every === undefined ? "cron" : "every";
+}
+
+/** A one-off job has a schedule only if it has `before`, whose days are those of `timezone`. */
+function once(at: string, before: string | undefined, timezone: string | undefined): Fields {
+  if (before === undefined) return { schedule: undefined, schedule_time: at || undefined };
+  return { schedule: { at, timezone, before }, schedule_time: undefined };
 }
 
 type WhenProps = { readonly fields: Fields; readonly change: Change; readonly isNew: boolean };
@@ -229,10 +237,15 @@ function TriggerOptions({ fields, change, isNew }: WhenProps) {
     const bounds = Object.fromEntries(Object.entries(schedule ?? {}).filter(([name]) => BOUNDS.has(name)));
     if (to === "cron") change({ ...none, schedule: { ...bounds, when: "every hour", timezone } });
     if (to === "every") change({ ...none, schedule: { ...bounds, every: "PT10M" } });
-    if (to === "once") change({ ...none, schedule_time: new Date(nodeNowMs() + 3_600_000).toISOString() });
+    const soon = new Date(nodeNowMs() + 3_600_000).toISOString();
+    const rrule = [`DTSTART:${soon.slice(0, 10).replaceAll("-", "")}T090000`, "RRULE:FREQ=WEEKLY"];
+    if (to === "rrule") change({ ...none, schedule: { ...bounds, rrule, timezone } });
+    if (to === "once") change({ ...none, ...once(soon, schedule?.before, timezone) });
     if (to === "boot") change({ ...none, schedule: { at_boot: true } });
     if (to === "after") change({ ...none, depends_on: [] });
   };
+  const at = schedule?.at ?? textIn(fields, "schedule_time");
+  const setBefore = (before: string | undefined): void => change(once(at, before, schedule?.timezone ?? firstZone));
   if (fields["alert"] !== undefined || (upstreams !== undefined && !isNew)) return null;
   return (
     <Fold title={isNew ? "Time zone, dependencies and other schedules" : "Time zone and other schedules"} note={schedule?.timezone}>
@@ -244,7 +257,8 @@ function TriggerOptions({ fields, change, isNew }: WhenProps) {
             .map(option)}
         </select>
       </label>
-      {schedule === undefined || mode === "boot" ? null : (
+      {mode === "once" ? <BeforeField value={schedule?.before} set={setBefore} /> : null}
+      {schedule === undefined || mode === "boot" || mode === "once" ? null : (
         <ScheduleOptions schedule={schedule} set={(next) => change({ schedule: next })} />
       )}
     </Fold>
@@ -264,6 +278,10 @@ function TriggerFields({ fields, change, isNew }: WhenProps) {
     );
   if (upstreams !== undefined) return <RunsAfter upstreams={upstreams} change={change} />;
   if (schedule?.at_boot) return <p class="note">It runs when a machine boots.</p>;
+  if (schedule?.at !== undefined)
+    return (
+      <Instant label="Event at" field="schedule.at" value={schedule.at} set={(at = "") => change({ schedule: { ...schedule, at } })} />
+    );
   if (schedule !== undefined) return <ScheduleFields schedule={schedule} set={(next) => change({ schedule: next })} />;
   const set = (instant: string | undefined): void => change({ schedule_time: instant });
   return (
@@ -271,12 +289,13 @@ function TriggerFields({ fields, change, isNew }: WhenProps) {
   );
 }
 
-function NextRuns({ fields }: Pick<PartProps, "fields">) {
+function NextRuns({ fields, isNew }: Omit<WhenProps, "change">) {
   const [schedule, id] = [fields["schedule"] as Schedule | undefined, textIn(fields, "job_id")];
   if (schedule === undefined || schedule.at_boot) return null;
   return (
     <Section title="Next runs">
       <NextTimes schedule={schedule} job={isJobId(id) ? id : currentRoute.value.parts[1]} hasWords />
+      {isNew || schedule.before === undefined ? null : <p class="note soft">An event that has had its run doesn't get another.</p>}
     </Section>
   );
 }

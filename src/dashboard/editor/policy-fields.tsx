@@ -38,11 +38,19 @@ export function RetryFields({ fields, change }: PolicyProps) {
           set={(iso) => setRetry("initial_delay", iso)}
         />
         <DurationField label="Timeout per attempt" hint="1h" {...bound("timeout")} />
+        {fields["alert"] === undefined && (
+          <DurationField
+            label="Expires after"
+            hint="never"
+            note="No attempt starts later than this after the run is due"
+            {...bound("expires")}
+          />
+        )}
         <DurationField label="Heartbeat timeout" hint="none" {...bound("heartbeat_timeout")} />
         <Choice
           label="If it is still running when due"
           field="overlap"
-          value={textIn(fields, "overlap") || (fields["depends_on"] === undefined ? "skip" : "queue")}
+          value={textIn(fields, "overlap") || (fields["depends_on"] ? "queue" : textIn(fields["schedule"], "before") ? "allow" : "skip")}
           words={OVERLAPS}
           set={(overlap) => change({ overlap })}
         />
@@ -123,11 +131,14 @@ function Tags({ fields, change }: PolicyProps) {
   return <Text label="Node tags" field="placement.tags" hint="any node" value={text} set={put} />;
 }
 
-type DurationProps = Pick<TextProps, "label" | "hint" | "value" | "field" | "note"> & { readonly set: (iso: string | undefined) => void };
+type DurationProps = Pick<TextProps, "label" | "hint" | "value" | "field" | "note"> & {
+  readonly set: (iso: string | undefined) => void;
+  readonly format?: (iso: string) => string;
+};
 
 /** Accepts durations like "1h 30m" and stores them in ISO 8601 format. */
-export function DurationField({ value, set, ...others }: DurationProps) {
-  const [text, setText] = useFieldText(value === "" ? undefined : value, formatIsoDuration, toIsoDuration);
+export function DurationField({ value, set, format = formatIsoDuration, ...others }: DurationProps) {
+  const [text, setText] = useFieldText(value === "" ? undefined : value, format, toIsoDuration);
   const put = (typed: string): void => {
     setText(typed);
     if (typed.trim() === "") set(undefined);

@@ -1,11 +1,11 @@
-// The form fields for a recurring schedule: one or more cron or interval rules, and the options they share.
+// The form fields for a recurring schedule: a recurrence rule, or one or more cron or interval rules, and the options they share.
 
 import { useQuery } from "../app/use-query.ts";
 import { toIsoDuration, isZone, scheduleOf } from "./draft.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
-import { formatIsoDuration } from "../../descriptions/humanize.ts";
+import { formatIsoDuration, typedBefore } from "../../descriptions/humanize.ts";
 import { Choice, DurationField } from "./policy-fields.tsx";
-import { Instant, NumberField, Text, useFieldText } from "./text-field.tsx";
+import { Instant, NumberField, Text, TextArea, useFieldText } from "./text-field.tsx";
 import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
@@ -22,6 +22,16 @@ function fieldPaths(at: number | undefined): (name: string) => string {
 export function ScheduleFields({ schedule, set }: Part<Schedule>) {
   const { any_of: several, cron, when, ...others } = schedule;
   if (schedule.every !== undefined) return <Every schedule={schedule} set={set} />;
+  if (schedule.rrule !== undefined)
+    return (
+      <TextArea
+        label="Recurrence rule"
+        field="schedule.rrule"
+        value={[schedule.rrule].flat().join("\n")}
+        set={(text) => set({ ...schedule, rrule: text.split("\n") })}
+        note="The lines DTSTART, RRULE, EXDATE and RDATE, as a calendar has them"
+      />
+    );
   if (several === undefined)
     return (
       <Text
@@ -61,13 +71,12 @@ export function ScheduleOptions({ schedule, set }: Part<Schedule>) {
         <Bounds schedule={schedule} set={set} />
       </div>
       <Zones />
-      {schedule.when === undefined ? (
+      {(schedule.when ?? schedule.rrule) === undefined ? (
         <button type="button" class="after" onClick={() => set({ any_of: [...(several ?? [first]), more], ...forAll })}>
           Add another schedule
         </button>
-      ) : (
-        <p class="note soft">To combine schedules, separate them with a semicolon.</p>
-      )}
+      ) : null}
+      {schedule.when === undefined ? null : <p class="note soft">To combine schedules, separate them with a semicolon.</p>}
     </>
   );
 }
@@ -182,7 +191,15 @@ function Bounds({ schedule, set }: Part<Schedule>) {
         note="Delays each job by its own fixed amount, so jobs with the same schedule don't start together"
       />
       <DaysOff schedule={schedule} set={set} />
+      <BeforeField value={schedule.before} set={(iso) => put("before", iso)} />
     </>
+  );
+}
+
+export function BeforeField({ value = "", set }: { readonly value: string | undefined; readonly set: (iso: string | undefined) => void }) {
+  const note = "Runs this long ahead of each time, like a reminder";
+  return (
+    <DurationField label="Run before" hint="10m, 1d" field="schedule.before" value={value} set={set} format={typedBefore} note={note} />
   );
 }
 

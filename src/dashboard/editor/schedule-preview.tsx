@@ -18,12 +18,14 @@ type Schedule = NonNullable<Job["schedule"]>;
 type Result = {
   readonly text?: string;
   readonly next?: readonly string[];
+  readonly events?: readonly string[];
   readonly notes?: readonly string[];
   readonly error?: { readonly detail: string; readonly field?: string };
 };
 type Times = {
   readonly key: string;
   readonly next: readonly string[];
+  readonly events?: readonly string[] | undefined;
   readonly around: readonly string[];
   /** Notes for the user, for example that a run is skipped because of a holiday. */
   readonly notes: readonly string[];
@@ -43,8 +45,9 @@ type NextTimesProps = {
   readonly job: string | undefined;
   readonly hasWords?: boolean;
   /** Renders extra content at the end of each row. */
-  readonly mark?: (at: string) => ComponentChildren;
+  readonly mark?: ((run: PlannedRun) => ComponentChildren) | undefined;
 };
+export type PlannedRun = { readonly at: string; readonly event_time?: string | undefined };
 
 export function NextTimes(props: NextTimesProps) {
   return (
@@ -60,8 +63,8 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   // Fall back to UTC while the user is still typing a zone name, because formatting times in an invalid zone would throw.
   const zone = isZone(named) ? named : "UTC";
   const [times, setTimes] = useState<Times>();
-  // Refetch once the earliest previewed run time has passed.
-  const isPast = times?.next[0] !== undefined && Date.parse(times.next[0]) < nowMs.value;
+  // Refetch once the earliest previewed time has passed. A run that is due at once has always passed, so go by its event.
+  const isPast = Date.parse((times?.events ?? times?.next)?.[0] ?? "") < nowMs.value;
   useEffect(() => {
     return abortableAfter(DEBOUNCE_MS, (signal) => {
       fetchTimes(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
@@ -87,22 +90,10 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   if (times.text === "At boot") return <p class="said-so">When a machine boots</p>;
   if (schedule.when !== undefined && times.next.length === 0 && times.text?.startsWith("Once")) return <p class="said-so">Immediately</p>;
   if (times.next.length === 0) return <p class="note failed">This schedule has no future runs.</p>;
-  const hasSeconds = times.next.some((at) => !at.includes(":00.000"));
-  const shown = chosen.value;
-  const city = zone.replace(/^.*\//, "").replaceAll("_", " ");
   return (
     <>
       {hasWords ? <p class="said-so">{times.text}</p> : null}
-      <ol class={mark === undefined ? "times" : "times marked"}>
-        {times.next.map((at) => (
-          <li key={at}>
-            <Time at={at} seconds={hasSeconds} />
-            <span class="soft">{zone === shown ? "" : `${moment(Date.parse(at), nowMs.value, zone, hasSeconds)} in ${city}`}</span>
-            <span class="soft">{fromNow(Date.parse(at), nowMs.value)}</span>
-            {mark?.(at)}
-          </li>
-        ))}
-      </ol>
+      <RunTimes runs={times.next.map((at, index) => ({ at, event_time: times.events?.[index] }))} zone={zone} mark={mark} />
       {times.notes.map((note) => (
         <p class="note soft" key={note}>
           {note.charAt(0).toUpperCase() + note.slice(1)}.
@@ -110,6 +101,33 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
       ))}
       <ClockChange zone={zone} next={times.next} around={times.around} />
     </>
+  );
+}
+
+export function RunTimes({
+  runs,
+  zone,
+  mark,
+}: { readonly runs: readonly PlannedRun[]; readonly zone: string } & Pick<NextTimesProps, "mark">) {
+  // The first run for an event may be due at once, which is at any second.
+  const hasSeconds = runs.some(({ at, event_time: event }, index) => !(index === 0 ? (event ?? at) : at).includes(":00.000"));
+  const city = zone.replace(/^.*\//, "").replaceAll("_", " ");
+  return (
+    <ol class={mark === undefined ? "times" : "times marked"}>
+      {runs.map((run) => (
+        <li key={run.at}>
+          <Time at={run.at} seconds={hasSeconds} />
+          <span class="soft">{zone === chosen.value ? "" : `${moment(Date.parse(run.at), nowMs.value, zone, hasSeconds)} in ${city}`}</span>
+          <span class="soft">{fromNow(Math.max(nowMs.value, Date.parse(run.at)), nowMs.value)}</span>
+          {mark?.(run)}
+          {(run.event_time ?? run.at) === run.at ? null : (
+            <span class="soft event">
+              for the event <Time at={run.event_time} worded />
+            </span>
+          )}
+        </li>
+      ))}
+    </ol>
   );
 }
 
@@ -125,13 +143,13 @@ async function fetchTimes(
   ];
   const { body } = await fetchApi<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: requests }, signal });
   const [first, second] = body.results;
-  const { next = [], notes = [], text, error } = first ?? {};
+  const { next = [], events, notes = [], text, error } = first ?? {};
   // Saving drops the job's DST policy if the new words have no local time, so the preview does too.
   const { dst, ...rest } = schedule;
   if (error?.field === "dst" && dst !== undefined && rest.when !== undefined) return fetchTimes(rest, zone, signal);
   const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
   const refused = error === undefined ? {} : { refusals: [{ field, detail: error.detail }] };
-  return { next, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
+  return { next, events, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
 }
 
 /** The preview API reports fields like schedules.0.cron, so convert them to the form's names. */

@@ -37,7 +37,7 @@ function EventTriggers({ job: { depends_on: upstreams = [], alert } }: { readonl
 
 /** Whether the schedule has options that the short summary omits. */
 function hasExtraOptions(schedule: Job["schedule"]): boolean {
-  const more = ["any_of", "anchor", "start_at", "end_at", "jitter", "max_executions", "calendar"];
+  const more = ["rrule", "before", "any_of", "anchor", "start_at", "end_at", "jitter", "max_executions", "calendar"];
   return schedule !== null && more.some((name) => name in schedule);
 }
 
@@ -74,6 +74,7 @@ export function JobDefinition({ job }: { readonly job: Job }) {
   const rows: readonly FactRow[] = [
     ["Type", job.job_type],
     ...(schedule?.cron === undefined ? [] : [["Cron", <code>{schedule.cron}</code>] as const]),
+    ...(schedule?.rrule === undefined ? [] : [["Rule", <code>{[schedule.rrule].flat().join(" ")}</code>] as const]),
     ...(schedule?.timezone === undefined ? [] : [["Time zone", schedule.timezone] as const]),
     ...((job.alert ?? job.depends_on) ? [[job.alert ? "Notifies when a job" : "Runs when", <EventTriggers job={job} />] as const] : []),
     ...(job.inputs === undefined ? [] : [["Inputs", inputLines(job.inputs).join(", ")] as const]),
@@ -103,7 +104,8 @@ type Setting = readonly [name: string, value: ComponentChildren, isDefault: bool
 function settingsOf(job: Job): readonly Setting[] {
   const { retry, misfire, labels, overlap } = job;
   const isDefault = (...names: readonly string[]): boolean => names.every((name) => hasDefault(job, name));
-  const defaultOverlap = (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null ? "allow" : "skip";
+  const defaultOverlap =
+    (job.depends_on ?? job.alert) !== undefined ? "queue" : job.schedule === null || job.schedule.before ? "allow" : "skip";
   const retries =
     retry.max_attempts === 1 ? "none" : `${retry.max_attempts} attempts, first retry after ${formatIsoDuration(retry.initial_delay)}`;
   const catchUp = `${misfire.policy === "fire_all" ? "catch up all" : "catch up the latest"}, within ${formatIsoDuration(misfire.within)}`;
@@ -112,6 +114,7 @@ function settingsOf(job: Job): readonly Setting[] {
   return [
     ["Retries", retries, isDefault("retry")],
     ["Timeout", `${formatIsoDuration(job.timeout)} per attempt`, isDefault("timeout")],
+    ["Expires", job.expires ? `${formatIsoDuration(job.expires)} after it is due` : "never", isDefault("expires")],
     ["If still running when due", overlaps[overlap] ?? overlap, overlap === defaultOverlap],
     ["Concurrency limit", describeLimit(job.max_concurrent, job.concurrency_key, overlap), isDefault("max_concurrent", "concurrency_key")],
     ["Rate limit", describeKeyRate(job), isDefault("rate")],

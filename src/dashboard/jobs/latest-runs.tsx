@@ -107,6 +107,11 @@ function Detail({ run, job, times, newer, again, children }: DetailProps): Compo
               </>
             ))}
         </span>
+        {run.event_time === undefined ? null : (
+          <span class="soft">
+            for the event <Time at={run.event_time} worded />
+          </span>
+        )}
         <SlowBadge run={run} times={times} />
         {inputs.length === 0 ? null : <code>with {inputs.join(", ")}</code>}
         <span class="acts">

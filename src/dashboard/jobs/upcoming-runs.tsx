@@ -1,16 +1,18 @@
 // Shows a job's upcoming and skipped runs. Also has the form fields for the job's `inputs` and `after_end` settings.
 
 import { useState } from "preact/hooks";
-import { NextTimes } from "../editor/schedule-preview.tsx";
+import { NextTimes, RunTimes, type PlannedRun } from "../editor/schedule-preview.tsx";
 import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { inputLines, parseInputs, skipRun, undoSkip } from "../actions/trigger-skip.ts";
+import { jobPath } from "../actions/actions.ts";
+import { useQuery } from "../app/use-query.ts";
 import type { Job } from "../app/types.ts";
 import { fromNow } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { Choice } from "../editor/policy-fields.tsx";
 import type { Change } from "../editor/text-field.tsx";
-import { Section } from "../ui/page-layout.tsx";
+import { QueryStatus, Section } from "../ui/page-layout.tsx";
 import { MultilineField } from "../editor/multiline-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { triggerAction } from "../actions/offered-actions.ts";
@@ -20,7 +22,10 @@ type Schedule = NonNullable<Job["schedule"]>;
 
 export function OneRunButtons({ job, again }: JobProps) {
   const withInputs = job.inputs && triggerAction(job, {});
-  const isNextSkipped = job.skips?.some(({ at }) => at === null || job.next_run === null || at < job.next_run) === true;
+  // An event's time doesn't tell whether its run is the next one.
+  const isNextSkipped = job.skips?.some(
+    ({ at, is_event: isEvent }) => isEvent || at === null || job.next_run === null || at < job.next_run,
+  );
   const hasNext = job.next_run !== null || (job.schedule?.after_end === true && job.running > 0);
   const canSkip = hasNext && !isNextSkipped && job.depends_on === undefined && job.alert === undefined;
   const shared = { ids: [job.job_id], spaces: job.namespace, after: again };
@@ -43,7 +48,8 @@ export function NextRuns({ job, again }: JobProps) {
       </Section>
     );
   if (next === null) return null;
-  const mark = (at: string) => {
+  const mark = (run: PlannedRun) => {
+    const at = run.event_time ?? run.at;
     if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
     return isChoosing && <ActionButton action={skipRun(at)} ids={[id]} spaces={job.namespace} after={again} look="small" />;
   };
@@ -54,15 +60,23 @@ export function NextRuns({ job, again }: JobProps) {
   );
   return (
     <Section title="Next runs" more={toggle}>
-      <NextTimes schedule={schedule} job={id} mark={mark} />
+      {(schedule.rrule ?? schedule.before) ? <NextEvents job={job} mark={mark} /> : <NextTimes schedule={schedule} job={id} mark={mark} />}
     </Section>
   );
+}
+
+/** A preview of a series can't know which events have had their run. */
+function NextEvents({ job, mark }: Pick<JobProps, "job"> & Pick<Parameters<typeof RunTimes>[0], "mark">) {
+  const from = new Date(Date.parse(job.last_run ?? "1970") + 1).toISOString();
+  const result = useQuery<{ occurrences: PlannedRun[] }>(`${jobPath(job.job_id)}/occurrences?limit=5&from=${from}`);
+  if (result.body === undefined) return <QueryStatus asked={result} what="Next runs" />;
+  return <RunTimes runs={result.body.occurrences} zone={job.schedule?.timezone ?? "UTC"} mark={mark} />;
 }
 
 export function SkippedRuns({ job, again }: JobProps) {
   if (job.skips === undefined) return null;
   return (
-    <Section title="Runs that will be skipped">
+    <Section title={`${job.skips[0]?.is_event ? "Events" : "Runs"} that will be skipped`}>
       <ol class="times">
         {job.skips.map(({ at, by, reason }) => (
           <li key={at}>

@@ -106,6 +106,7 @@ export function runFacts(run: Execution): readonly FactRow[] {
         ) : null}
       </>,
     ],
+    ...(run.event_time === undefined ? [] : [["Event", <Time at={run.event_time} seconds />] as const]),
     ...(first || run.attempt === 0 ? [started] : []),
     ...(run.end_time === null ? [] : [["Ended", <Time at={run.end_time} seconds />] as const]),
     ...(next === undefined || awaitedEvent(run)

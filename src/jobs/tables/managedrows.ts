@@ -4,6 +4,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
+import { runsOnce } from "../../definition/spec.ts";
 import { specFrom } from "../../definition/stored.ts";
 import { decodeDefinition, type Ended } from "../definition.ts";
 import type { ItemRow, JobMark, ManagedItem, SetRow } from "../managed.ts";
@@ -97,7 +98,7 @@ export function hasRunOut({ status, lastScheduledAtMs, endedAtMs }: Ended, specJ
     class: { everyNode },
     paused,
   } = specFrom(specJson);
-  if (schedule.kind !== "at") return false;
+  if (schedule.kind !== "at") return runsOnce(schedule) && lastScheduledAtMs !== 0;
   // Every-node jobs never become due themselves (only their copies do), so check whether the job ended after its scheduled time.
   return everyNode === true ? !paused && schedule.atMs <= endedAtMs : lastScheduledAtMs !== 0;
 }

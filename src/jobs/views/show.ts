@@ -17,7 +17,7 @@ import type { HistoryRow } from "../history.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveStateNames, runKind } from "../tables/livetable.ts";
 import type { JobSpec } from "../../definition/spec.ts";
-import { isSeriesJob, recordedEvents } from "../events.ts";
+import { mayHaveEvents, recordedEvents } from "../events.ts";
 import type { State } from "../state.ts";
 import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from "../views.ts";
 import { showPod } from "./pods.ts";
@@ -59,7 +59,7 @@ export function showJob(state: State, job: number, lastEnded: HistoryRow | undef
     status: jobStatus(state, job),
     nextDueAtMs: present(jobs.dueAtMs[job] as number),
     ...(jobs.has(job, jobFlags.counted) && { runsMade: runCountOf(state, job)?.made }),
-    ...(isSeriesJob(state, job) && { recordedEvents: recordedEvents(state, job) }),
+    ...(mayHaveEvents(state, job) && { recordedEvents: recordedEvents(state, job) }),
     ...(failures > 0 && { streak: { failures, error: state.streaks.lastErrorOf(job) } }),
     lastScheduledAtMs: present(jobs.lastAtMs[job] as number),
     revision: jobs.revision[job] as number,

@@ -7,6 +7,7 @@ import { formatCount } from "../../base/values.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
 import { unlistedCount } from "../../jobs/tables/alertevents.ts";
 import { limits } from "../../limits.ts";
+import { reasonText } from "../../descriptions/humanize.ts";
 import { isRunProblem, reportedJob, type AlertFindings, type Briefing } from "./context.ts";
 
 export function severityOf(news: News): "error" | "warning" | "info" {
@@ -119,7 +120,8 @@ const VERBS = {
 
 export function lineOf(event: StoredNewsEvent, timeText: (atMs: number) => string = formatInstant): string {
   const { jobId, atMs, scheduledAtMs, attempts = 0, text } = event;
-  const error = (hasUnknownOutcome(event) === true ? UNKNOWN_REASONS.get(text) : undefined) ?? plain(text);
+  const cause = event.event === "missed" ? reasonText(text) : text;
+  const error = (hasUnknownOutcome(event) === true ? UNKNOWN_REASONS.get(text) : undefined) ?? plain(cause);
   if (event.event === "test") return `Test alert: ${error}`;
   const showsDueTime = event.event === "missed" || event.event === "overdue";
   const at = showsDueTime && scheduledAtMs !== undefined ? `, due at ${timeText(scheduledAtMs)}` : ` at ${timeText(atMs)}`;

@@ -373,11 +373,19 @@ class JobChange(TypedDict, total=False):
     inputs: Optional[dict[str, str]]
 
 
-class JobSkipsItem(TypedDict):
+class _JobSkipsItemRequired(TypedDict):
     at: Optional[str]
     by: str
     reason: str
     requested_at: str
+
+
+class _JobSkipsItemOptional(TypedDict, total=False):
+    is_event: bool
+
+
+class JobSkipsItem(_JobSkipsItemRequired, _JobSkipsItemOptional):
+    pass
 
 
 class JobRetry(TypedDict):
@@ -601,6 +609,7 @@ class _JobOptional(TypedDict, total=False):
     executions_made: int
     schedule_warning: str
     skips: list[JobSkipsItem]
+    last_event: str
     warning: str
     heartbeat_timeout: str
     max_concurrent: int
@@ -685,6 +694,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     executions_made: int
     schedule_warning: str
     skips: list[JobSkipsItem]
+    last_event: str
     warning: str
     heartbeat_timeout: str
     max_concurrent: int
@@ -1198,6 +1208,7 @@ class _SchedulePreviewsResultsItemRequired(TypedDict):
 
 
 class _SchedulePreviewsResultsItemOptional(TypedDict, total=False):
+    events: list[str]
     notes: list[str]
     clock_change: SchedulePreviewsResultsItemClockChange
 

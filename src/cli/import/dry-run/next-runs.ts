@@ -6,7 +6,8 @@ import { parseText } from "../../../api/json.ts";
 import { scheduleSpecOf } from "../../../api/job-input/schedule.ts";
 import type { NewJob } from "../../../client/index.ts";
 import { daysOffNote } from "../../../schedule/previewnotes.ts";
-import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../../schedule/schedule.ts";
+import { timezoneOf, type ScheduleSpec } from "../../../schedule/schedule.ts";
+import { previewRuns } from "../../../schedule/series.ts";
 import { hasHash } from "../../../schedule/spread.ts";
 import { scheduleInWords } from "../../../schedule/words.ts";
 import { localText } from "../../../schedule/zone.ts";
@@ -22,18 +23,15 @@ export function specOf({ schedule, schedule_time: time = "" }: NewJob): Schedule
 
 /** `spec` is the schedule, including its calendar's days if they are known. `text` is the job's original JSON. */
 export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: string, nowMs: number): Times {
-  const compiled = scheduleOfJob(spec, hashText(jobId ?? ""));
-  const found: number[] = [];
   // Keep a one-off time even if it has passed, since the job is then due immediately.
-  let atMs = spec.kind === "at" ? spec.atMs : compiled.nextAfter(nowMs);
-  for (; atMs !== undefined && found.length < TIMES; atMs = compiled.nextAfter(atMs)) found.push(atMs);
+  const found = [...previewRuns(spec, hashText(jobId ?? ""), spec.kind === "at" ? spec.atMs - 1 : nowMs, true).take(TIMES)];
   const isUnknown = spec.kind === "any" && spec.calendar !== undefined && spec.calendar.days === undefined;
   const notes = [
     jobId === undefined && isHashed(text) ? EXAMPLES : undefined,
     isUnknown ? "these times ignore its calendar, which isn't available here" : undefined,
-    daysOffNote(spec, nowMs, found.at(-1)),
+    daysOffNote(spec, nowMs, found.at(-1)?.eventMs ?? found.at(-1)?.dueMs),
   ];
-  const next = found.map((each) => localText(each, timezoneOf(spec)));
+  const next = found.map(({ dueMs }) => localText(dueMs, timezoneOf(spec)));
   return { schedule: scheduleInWords(spec), next, notes: notes.filter((note) => note !== undefined) };
 }
 

@@ -5,6 +5,7 @@ import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { isCounted, isLeftOut, stopsDeleted, takesNewlyDue } from "../../../jobs/apply/applyoperations.ts";
 import { unstoppedAttempts } from "../../../jobs/apply/deleted-runs.ts";
 import { decodeDefinition, settingsOf, specOf } from "../../../jobs/definition.ts";
+import { isOneOffJob } from "../../../jobs/events.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { RedriveStepItem } from "../../../jobs/operationitems.ts";
 import { isAt } from "../../../jobs/places.ts";
@@ -22,7 +23,7 @@ import { jobStatus } from "../../../jobs/views/show.ts";
 import { limits } from "../../../limits.ts";
 import { byLabels, labelTerms } from "../../../jobs/views/filters.ts";
 import { SYSTEM_NAMESPACE } from "../../../definition/backup-job.ts";
-import type { JobSpec } from "../../../definition/spec.ts";
+import { runsOnce, type JobSpec } from "../../../definition/spec.ts";
 import { mayChangeAlert } from "../../../jobs/alert-rights.ts";
 import { hookedJobId } from "../../../base/abilities.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
@@ -38,7 +39,7 @@ function mayRecur(state: State, job: number): boolean {
   const { jobs, links, everyNode } = state;
   const reached = new Set([job]);
   for (const each of reached) {
-    if (each === 0 || jobs.has(each, jobFlags.oneShot)) continue;
+    if (each === 0 || isOneOffJob(state, each)) continue;
     if (jobs.has(each, jobFlags.follows)) for (const { upstream } of links.edgesOf(each)) reached.add(upstream);
     else if (!everyNode.isParent(each) || settingsOf(definitionOf(state, each)).schedule.kind !== "at") return true;
     if (reached.size > limits.pageMax) return true;
@@ -198,7 +199,7 @@ export class JobSelector {
   private endsFinally(jobId: string, job: number, { schedule }: JobSpec): boolean {
     const { countedAs, lastStatus, due, recurring } = this.operation.select;
     if ((job !== 0 && !this.state.jobs.has(job, jobFlags.held)) || hookedJobId(jobId) !== undefined) return false;
-    return (countedAs ?? lastStatus ?? due) === undefined && (recurring !== false || schedule.kind === "at");
+    return (countedAs ?? lastStatus ?? due) === undefined && (recurring !== false || runsOnce(schedule));
   }
 
   /** Returns the step's item for a dead letter, with the size of its job's definition, or undefined if it isn't selected. */
