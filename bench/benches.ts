@@ -5,6 +5,7 @@ import { benchBurst, benchReminders } from "./burst.ts";
 import { benchAged } from "./aged.ts";
 import { benchCopies, benchGrowth } from "./aged/growth.ts";
 import { benchApply } from "./apply.ts";
+import { benchCampaign } from "./campaign.ts";
 import { benchChains } from "./chains.ts";
 import { benchClusters } from "./clusters.ts";
 import { benchCustomers } from "./customers.ts";
@@ -22,6 +23,7 @@ import { benchQueues } from "./queues.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchGrown, benchScale } from "./scale.ts";
 import { benchScaling } from "./scaling.ts";
+import { benchSeries } from "./series.ts";
 import { benchSleepers } from "./sleepers.ts";
 import { benchStart } from "./start.ts";
 import { benchSteps } from "./steps.ts";
@@ -53,6 +55,8 @@ export const benches: readonly Bench[] = [
   { name: "clusters", about: "recurring runs on one cluster and on two", run: benchClusters },
   { name: "burst", about: "a million jobs due in one second", run: benchBurst },
   { name: "reminders", about: "bursts with payloads, handlers and http requests", run: benchReminders },
+  { name: "series", about: "a million recurring events, a tenth of them due within a minute", run: benchSeries },
+  { name: "campaign", about: "a million messages, paused, resumed and cancelled under an outage", run: benchCampaign },
   { name: "waiting", about: "a million due jobs that no node can take", run: benchWaiting },
   { name: "customers", about: "two million customers with their own key, window and rate", run: benchCustomers },
   { name: "queues", about: "a start while 100,000 queues wait", run: benchQueues },

@@ -16,7 +16,8 @@ import { dayOf, linesOf, partsText, readRecurrence, refused, timesPerDay, type R
 import { Together } from "./together.ts";
 import { zoneOf, zoneText } from "./zone.ts";
 
-const HORIZON_MS = limits.scheduleHorizonYears * 366 * DAY_MS;
+/** Long enough for a leap day, and short enough for a quick refusal. */
+const HOURLY_HORIZON_YEARS = 4;
 /** A rule that is searched more often than this is being walked through, so it is expanded many times at once. */
 const LONE_SEARCHES = 3;
 const EXPANDED_MAX = 288;
@@ -70,8 +71,9 @@ export function parseRrule(
 
 function checkMatches(recurrence: Recurrence): void {
   const { startMs, parts } = recurrence;
-  if (expander(recurrence, startMs + HORIZON_MS).next(floating(startMs), true) !== null) return;
-  throw refused(`RRULE:${partsText(parts)} matches no time within ${limits.scheduleHorizonYears} years of DTSTART`, "unprocessable");
+  const years = parts.get("FREQ") === "HOURLY" ? HOURLY_HORIZON_YEARS : limits.scheduleHorizonYears;
+  if (expander(recurrence, startMs + years * 366 * DAY_MS).next(floating(startMs), true) !== null) return;
+  throw refused(`RRULE:${partsText(parts)} matches no time within ${years} years of DTSTART`, "unprocessable");
 }
 
 /** DTSTART is the first occurrence, even if it doesn't match the rule. */
