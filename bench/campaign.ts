@@ -23,7 +23,7 @@ export async function benchCampaign(scale: Scale, { jobs = scale === "full" ? 1_
   await using cleanup = new AsyncDisposableStack();
   const cluster = cleanup.adopt(await BenchCluster.start({ nodes }), (each) => each.stop());
   const access = { servers: cluster.nodes.map(({ api }) => api), token: cluster.token };
-  const pawl = cleanup.use(connect({ ...access, retryFor: "2m" }));
+  const pawl = cleanup.use(connect({ ...access, retryFor: "2m", logger: { warn: () => undefined } }));
   const client = cleanup.adopt(createClient(access), (each) => each.close());
   const memory = new MemoryWatch(cluster.nodes);
   const provider = { isDown: false, messages: new Uint8Array(jobs), sent: 0, refused: 0, };

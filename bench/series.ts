@@ -102,11 +102,11 @@ async function costlyRules(cluster: BenchCluster, node: BenchNode, scale: Scale)
     for (const [at, lines] of rules.entries()) {
       const before = await scrape(cluster, node);
       const [key, timezone] = [`${round}-${at}`, ZONES[round] as string];
-      const asOf = new Date(Date.now() - 366 * DAY_MS).toISOString();
+      const asOf = new Date(Date.now() - (scale === "full" ? 366 : 1) * DAY_MS).toISOString();
       const schedule = { rrule: ["DTSTART:20160229T090000", ...lines], timezone, before: "1d" };
       const [job, mode] = [{ job_id: key, job_type: "nowhere", expires: "1s" }, { if_exists: "replace", declare_type: true } as const];
       await client.jobs.upsert({ ...job, schedule: { ...schedule, as_of: asOf } }, mode);
-      await wait(scale === "full" ? 1_000 : 0);
+      while (Date.parse((await client.jobs.get(key)).next_run ?? "") < Date.now() - 2_000) await wait(50);
       await client.jobs.upsert({ ...job, schedule: { ...schedule, before: "2d" } }, mode);
       await client.jobs.cancel(key);
       if (round > 0) longest[at]?.push(longestMs([{ before, after: await scrape(cluster, node) }], "turn"));

@@ -399,7 +399,7 @@ export function settleItems(
   const fire = (atMs: number, nextMs: number): void => owing.fire(atMs, nextMs);
   // A run that is queued during a break would start whenever the break ends, however stale it is by then.
   const isMissed = isNodeAway(state, job) || (dropsOldRuns(spec.misfire) && isInPausedQueue(state, job));
-  while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax) {
+  while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax && writer.eventCount < limits.eventsPerTurnMax) {
     if (dueMs <= unsureUntilMs) unsureItem(state, book, writer, job, dueMs);
     else if (writer.isSkipped(job, dueMs)) writer.skip(job, dueMs);
     else if (updated === "paused") missedItem(state, book, writer, job, dueMs, nowMs, "paused");

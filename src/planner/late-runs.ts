@@ -29,11 +29,11 @@ export class LateRuns {
     if (atMs !== Number.POSITIVE_INFINITY) this.lookAfter(item, atMs);
   }
 
-  /** Calls `expire` for up to `budget` items. Returns how many there were. */
-  plan(nowMs: number, budget: number, expire: (item: number) => void): number {
+  /** Calls `expire` for each item that has expired, until there are enough. Returns how many there were. */
+  plan(nowMs: number, expire: (item: number) => void, isEnough: (count: number) => boolean): number {
     const { heap, columns } = this;
     let count = 0;
-    for (let scans = 0; count < budget && scans < planLimits.scans && this.nextAtMs <= nowMs; scans++) {
+    for (let scans = 0; this.nextAtMs <= nowMs && scans < planLimits.scans && !isEnough(count); scans++) {
       const item = heap.first;
       heap.remove(item);
       columns.order[item] = 0;

@@ -62,7 +62,7 @@ export function misfireItems(
     fire(missed.lastMs, book.next(job, missed.lastMs));
     return 2;
   }
-  const skipped = policy === "fire_all" && !missed.more ? firstDueTimes(book, job, dueMs, missed.count - max) : missed;
+  const skipped = policy === "fire_all" && missed.count > max ? firstDueTimes(book, job, dueMs, missed.count - max) : missed;
   writer.range(job, generation, revision, dueMs, skipped.lastMs, skipped.count, book.next(job, skipped.lastMs));
   return 1;
 }

@@ -182,11 +182,19 @@ export class Planner {
     this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
     this.claims.begin(nowMs);
     this.suspects.begin();
-    const left = this.deadlines.plan(nowMs, monotonicMs, most - this.lateRuns.plan(nowMs, most / 2, this.expire));
+    this.writer.eventCount = 0;
+    const expired = this.lateRuns.plan(nowMs, this.expire, (count) => count >= most / 2 || this.hasWalkedEnough);
+    this.writer.eventCount = 0;
+    const left = this.deadlines.plan(nowMs, monotonicMs, most - expired);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     this.isReading ||= this.lines.isSplitting;
     if (this.taken.length >= STARTS_OF_DRAIN) this.drainedAtMs = monotonicMs;
     return this.finish();
+  }
+
+  /** An event of a series costs many times what a shared schedule's due time does. */
+  private get hasWalkedEnough(): boolean {
+    return this.writer.eventCount >= limits.eventsPerTurnMax;
   }
 
   private readonly expire = (item: number): void => {
@@ -346,6 +354,7 @@ export class Planner {
       const used = this.planHead(line, line.flow, nowMs);
       this.gates.passOn(line.flow);
       left -= used;
+      if (this.hasWalkedEnough) return void (this.isCutShort = true);
       this.isOut ||= used === 0 && this.pools.free <= 0;
       if (this.isOut && !asksAll) return;
       // There may be more of them.

@@ -168,7 +168,10 @@ export class ScheduleBook {
   /** Due times in [fromMs, toMs], of which fromMs is one; at most limits.missedPerRangeMax at a time. */
   between(job: number, fromMs: number, toMs: number): MissedRange {
     const series = this.series(job);
-    if (series !== undefined) return missedCron(series, fromMs, toMs, series.following(fromMs));
+    if (series !== undefined) {
+      const { policy, max } = this.state.classOf(job).spec.misfire;
+      return missedCron(series, fromMs, toMs, series.following(fromMs), limits.eventsPerTurnMax + (policy === "fire_all" ? max : 0));
+    }
     const compiled = this.of(job);
     if (!compiled) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
     if (compiled.schedule === undefined) return missedInterval(compiled.everyMs, fromMs, toMs);
@@ -200,7 +203,7 @@ function standInOf(compiled: Compiled, schedule: DueTimes, dueMs: number, lastMs
 function missedOf(compiled: Compiled, schedule: DueTimes, fromMs: number, toMs: number): MissedRange {
   const known = compiled.missed;
   if (known && known.fromMs === fromMs && known.toMs === toMs) return known.range;
-  const range = missedCron(schedule, fromMs, toMs, following(compiled, schedule, fromMs));
+  const range = missedCron(schedule, fromMs, toMs, following(compiled, schedule, fromMs), limits.missedPerRangeMax);
   compiled.missed = { fromMs, toMs, range };
   return range;
 }
@@ -239,11 +242,11 @@ function missedInterval(everyMs: number, fromMs: number, toMs: number): MissedRa
   return { count, lastMs, beforeLastMs: count > 1 ? lastMs - everyMs : 0, more: false };
 }
 
-function missedCron(schedule: DueTimes, fromMs: number, toMs: number, secondMs: number): MissedRange {
+function missedCron(schedule: DueTimes, fromMs: number, toMs: number, secondMs: number, max: number): MissedRange {
   if (secondMs === 0 || secondMs > toMs) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
   let [count, lastMs, beforeLastMs] = [1, fromMs, 0];
   let nextMs = schedule.nextAfter(secondMs - 1) ?? Number.POSITIVE_INFINITY;
-  for (; nextMs <= toMs && count < limits.missedPerRangeMax; nextMs = schedule.nextAfter(nextMs) ?? Number.POSITIVE_INFINITY) {
+  for (; nextMs <= toMs && count < max; nextMs = schedule.nextAfter(nextMs) ?? Number.POSITIVE_INFINITY) {
     [count, lastMs, beforeLastMs] = [count + 1, nextMs, lastMs];
   }
   return { count, lastMs, beforeLastMs, more: nextMs <= toMs };

@@ -12,6 +12,8 @@ type Span = Parameters<PlanWriter["range"]>;
 
 /** A PlanWriter that splits each range of due times wherever the job has a skipped run, and names the events of a series. */
 export class SkipAwareWriter extends PlanWriter {
+  /** How many events of series it has named. */
+  eventCount = 0;
   private readonly state: State;
   private readonly book: ScheduleBook;
 
@@ -35,6 +37,7 @@ export class SkipAwareWriter extends PlanWriter {
     if (series === undefined) return super.fire(type, job, generation, revision, dueMs, nextMs, to);
     const eventMs = series.eventOf(dueMs);
     const others = series.between(eventMs, nextMs);
+    this.eventCount += 1 + (others?.count ?? 0);
     this.events(eventMs, eventMs);
     super.fire(type, job, generation, revision, dueMs, others === undefined ? nextMs : dueMs + 1, to);
     if (others === undefined) return;
@@ -47,8 +50,10 @@ export class SkipAwareWriter extends PlanWriter {
       const series = isSeriesJob(this.state, job) ? this.book.series(job) : undefined;
       const eventMs = series?.eventOf(fromMs) ?? 0;
       const others = series?.between(eventMs, nextMs);
+      const eventCount = series === undefined ? 0 : 1 + (others?.count ?? 0);
+      this.eventCount += eventCount;
       if (series !== undefined) this.events(eventMs, others?.toMs ?? eventMs);
-      super.span(type, job, generation, revision, fromMs, toMs, series === undefined ? count : 1 + (others?.count ?? 0), nextMs);
+      super.span(type, job, generation, revision, fromMs, toMs, eventCount || count, nextMs);
     }
   }
 

@@ -60,7 +60,7 @@ export class Series implements DueTimes {
     const fromMs = this.events.nextAfter(afterMs);
     const endMs = nextDueMs === 0 ? Number.POSITIVE_INFINITY : this.eventOf(nextDueMs);
     if (fromMs === undefined || fromMs >= endMs) return undefined;
-    const { count, lastMs } = countBetween(this.events, fromMs, endMs - 1, limits.missedPerRangeMax + limits.eventsAheadMax);
+    const { count, lastMs } = countBetween(this.events, fromMs, endMs - 1, 2 * limits.missedPerRangeMax);
     return { fromMs, toMs: lastMs, count };
   }
 }

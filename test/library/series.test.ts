@@ -190,6 +190,21 @@ test("with as_of, the runs that were due before the submission still count", asy
   assert.equal(await reminders.set({ rrule, timezone, before: "10m" }, { expires: "15m" }), "unchanged");
 });
 
+test("an outage of more events than one turn takes on still catches up the newest", async () => {
+  await using reminders = await Reminders.start();
+  const { queues } = reminders.pawl.client;
+  await reminders.set({ rrule: ["DTSTART:20270301T090000", "RRULE:FREQ=HOURLY"], timezone }, { misfire: { policy: "fire_all", max: 5 } });
+  await queues.pause("default");
+  await reminders.until("03-12 08:30");
+  await queues.resume("default");
+  await reminders.pawl.advance("1m");
+  assert.deepEqual(await reminders.records().then((all) => all.filter((text) => text.includes("missed"))), [
+    "03-01 09:00 missed (misfire) x256",
+    "03-12 01:00 missed (misfire) x3",
+  ]);
+  assert.deepEqual(reminders.attempts.map((text) => text.slice(-5)), ["04:00", "05:00", "06:00", "07:00", "08:00"]);
+});
+
 test("after a pause, the misfire policy counts events, and `why` takes an event's time", async () => {
   await using reminders = await Reminders.start();
   const { queues, jobs } = reminders.pawl.client;
