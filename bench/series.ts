@@ -18,16 +18,19 @@ const RULES = ["FREQ=WEEKLY", "FREQ=WEEKLY;INTERVAL=2", "FREQ=DAILY;INTERVAL=7",
 
 const numbers = (last: number, step = 1, first = 1): string => range(0, last, (at) => first + at * step).join();
 const everyFiveMinutes = `BYHOUR=${numbers(24, 1, 0)};BYMINUTE=${numbers(12, 5, 0)}`;
+const twelveHours = `BYHOUR=${numbers(12)}`;
 /** The rarest and the densest rules that Pawl accepts. */
 const COSTLY_RULES = [
   "FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO",
   "FREQ=DAILY;INTERVAL=11;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO",
   "FREQ=HOURLY;INTERVAL=23;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO",
   "FREQ=HOURLY;COUNT=10000",
+  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes}`,
+  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes};BYSETPOS=-1`,
   `FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO;${everyFiveMinutes};BYSETPOS=5`,
-  `FREQ=YEARLY;BYYEARDAY=${numbers(366)};${everyFiveMinutes}`,
-  `FREQ=YEARLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes};BYSETPOS=${numbers(366)}`,
-  `FREQ=YEARLY;BYWEEKNO=${numbers(53)};BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes};BYSETPOS=-366`,
+  `FREQ=YEARLY;BYYEARDAY=${numbers(366)};${twelveHours}`,
+  `FREQ=YEARLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${twelveHours};BYSETPOS=${numbers(366)}`,
+  `FREQ=YEARLY;BYWEEKNO=${numbers(53)};BYDAY=MO,TU,WE,TH,FR,SA,SU;${twelveHours};BYSETPOS=-366`,
 ];
 
 function written(time: Temporal.PlainDateTime): string {

@@ -14,6 +14,8 @@ export const scheduleLimits = {
   rruleDatesMax: 1_000,
   rruleCountMax: 10_000,
   rruleTimesPerDayMax: 288,
+  /** For a monthly or yearly rule, since each search expands a whole month or year. */
+  longRruleTimesPerDayMax: 12,
   /** No rule has an occurrence after the year 2299, which bounds every search. */
   rruleEndMs: Date.UTC(2299, 11, 31, 23, 59, 59),
   /** The memory for compiled rules, in each thread. */

@@ -169,9 +169,9 @@ function ruleOf(text: string | undefined, start: Time, zone: string): Pick<Recur
   if (text !== undefined && !parts.has("FREQ")) throw refused("RRULE needs FREQ, like FREQ=WEEKLY");
   const timed = parts.get("FREQ") === "HOURLY" ? "FREQ=HOURLY" : TIME_PARTS.find((name) => parts.has(name));
   if (timed !== undefined && start.isDate) throw refused(`${timed} needs a DTSTART with a time, like 20270301T090000`);
-  if (timesPerDay(parts) > limits.rruleTimesPerDayMax) {
-    const why = `BYHOUR, BYMINUTE and BYSECOND give over ${limits.rruleTimesPerDayMax} times a day; use cron or every instead`;
-    throw refused(why, "unprocessable");
+  const max = /YEARLY|MONTHLY/.test(parts.get("FREQ") ?? "") ? limits.longRruleTimesPerDayMax : limits.rruleTimesPerDayMax;
+  if (timesPerDay(parts) > max) {
+    throw refused(`BYHOUR, BYMINUTE and BYSECOND give over ${max} times a day; use cron or every instead`, "unprocessable");
   }
   const [count, until] = [parts.get("COUNT"), parts.get("UNTIL")];
   if (count !== undefined && until !== undefined) throw refused("RRULE can have COUNT or UNTIL, but not both");

@@ -53,6 +53,7 @@ export const bounds: readonly Bound[] = [
   bound("excluded dates of an `rrule`, and as many added ones", "rruleDatesMax", "unprocessable"),
   bound("`COUNT` of an `rrule`", "rruleCountMax", "invalid"),
   bound("times of day in an `rrule`", "rruleTimesPerDayMax", "unprocessable"),
+  bound("the same in a monthly or yearly one", "longRruleTimesPerDayMax", "unprocessable"),
   bound("a schedule's `before`", "beforeMaxMs", "unprocessable"),
   bound("events that fit into its `before`", "eventsAheadMax", "unprocessable"),
   bound("shortest interval", "everyMinMs", "invalid"),
