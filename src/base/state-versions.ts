@@ -161,6 +161,8 @@ export const introducedIn = {
   retryTimes: 8,
   /** The counts of completed runs include how long they took. */
   keptDurations: 8,
+  /** A set keeps a one-off job's earlier revisions, unless the job is debounced. */
+  oneOffRevisions: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

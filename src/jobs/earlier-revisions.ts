@@ -1,16 +1,24 @@
 // The revisions of a finished job that was set again. Apply had only the job's outline then (H34), so it couldn't compute what changed. It
 // leaves a pointer to the old body instead, and readers join the two histories.
 
+import { supports } from "../base/state-versions.ts";
+import { limits } from "../limits.ts";
 import type { Definition, Ended } from "./definition.ts";
 import { onlyRevision, pruned, readChanges, withoutChanges, withoutOldest, type ChangeHistory, type EarlierBody } from "./past.ts";
 import { applyUndo, undoOf } from "./undo.ts";
 
 /**
- * Returns the definition that the next revision builds on. `hasPast` says whether the job keeps its older revisions too, or only the last.
- * A definition that was removed gets a pointer to no place, so that its stand-in never passes for a revision.
+ * Returns the definition that the next revision builds on. Without `keepsAll`, a job with many revisions keeps only the last, because each
+ * may cost its readers a body. A definition that was removed gets a pointer to no place, so that its stand-in never passes for a
+ * revision.
  */
-export function withEarlierBody(definition: Definition, { outline, removal, revision, endedAtMs }: Ended, hasPast: boolean): Definition {
-  if (outline === undefined && removal === undefined) return definition;
+export function withEarlierBody(version: number, definition: Definition, ended: Ended, keepsAll: boolean): Definition {
+  const { outline, removal, revision, endedAtMs } = ended;
+  const keepsFew = supports(version, "oneOffRevisions");
+  const hasPast = keepsAll || (keepsFew && revision <= limits.fewRevisionsMax);
+  if (outline === undefined && removal === undefined) {
+    return hasPast || !keepsFew ? definition : { ...definition, past: withoutChanges(definition, revision) };
+  }
   const earlier = { body: removal === undefined ? (outline?.body ?? 0) : 0, revision, hasPast };
   const sinceMs = revision === 1 ? definition.createdAtMs : endedAtMs;
   return { ...definition, past: JSON.stringify({ sinceMs, turns: [], earlier } satisfies ChangeHistory) };

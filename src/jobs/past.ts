@@ -4,6 +4,7 @@
 // and they are deleted with the job.
 
 import { utf8Bytes } from "../base/bytes.ts";
+import { supports } from "../base/state-versions.ts";
 import type { Definition } from "./definition.ts";
 import { limits } from "../limits.ts";
 import type { WhenSpec } from "../definition/spec.ts";
@@ -66,10 +67,21 @@ export function onlyRevision({ createdAtMs }: HistorySource, revision: number): 
   return revision === 1 ? { revision, atMs: createdAtMs } : { revision };
 }
 
-/** Returns a change history that begins with the job's current revision. */
-export function withoutChanges(definition: HistorySource, revision: number): string | undefined {
+/** The history that a set of a one-off job builds on. A debounce drops it, or would rewrite a long one many times a second. */
+export function pastBeforeSet(
+  state: { readonly version: number; readonly clockMs: number },
+  definition: HistorySource,
+  revision: number,
+): string | undefined {
+  if (!supports(state, "oneOffRevisions")) return withoutChanges(definition, revision);
+  if (revision <= limits.fewRevisionsMax) return definition.past;
+  return withoutChanges(definition, revision, state.clockMs - (revision - limits.fewRevisionsMax) * limits.debouncedWithinMs);
+}
+
+/** Returns a change history that begins with the job's current revision, if the last change was after `afterMs`. */
+export function withoutChanges(definition: HistorySource, revision: number, afterMs = -1): string | undefined {
   const last = readChanges(definition, revision)?.turns.at(-1);
-  if (last === undefined) return definition.past;
+  if (last === undefined || last.atMs <= afterMs) return definition.past;
   const { atMs, did, by } = last;
   return JSON.stringify({
     sinceMs: atMs,

@@ -14,7 +14,8 @@ import { applyUndo, undoOf } from "../../src/jobs/undo.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
-import { daily, fieldsOf, HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
+import { BodyPlay } from "./bodyplay.ts";
+import { daily, fieldsOf, HOUR, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
 
 const fullAccess = { seesPayload: true, seesNames: true };
 
@@ -128,4 +129,37 @@ test("an apply that names no commit isn't credited to the one before it", () => 
     return ownCommit(findSet(on.state, "shop") as SetRow);
   });
   assert.deepEqual(commits, ["aaaaaaa", undefined, "bbbbbbb"]);
+});
+
+/** Sets a reminder once after each gap, each time for a later hour. Returns the hours of its revisions, newest first. */
+async function movedAfter(play: BodyPlay, gapsMs: readonly number[]): Promise<number[]> {
+  for (const gapMs of gapsMs) {
+    const hour = 1 + ((await play.job("reminder"))?.revision ?? 0);
+    play.machine.clockMs += gapMs;
+    play.set("reminder", { ...play.specOf(), schedule: { kind: "at", atMs: NOON + hour * HOUR } });
+  }
+  return (await play.revisions("reminder")).map(({ spec: { schedule } }) => (schedule.kind === "at" ? (schedule.atMs - NOON) / HOUR : 0));
+}
+
+test("a one-off job keeps its earlier times until it is debounced, and again afterwards", async () => {
+  const play = new BodyPlay(8);
+  assert.deepEqual(await movedAfter(play, [0, 0, 0]), [3, 2, 1]);
+  assert.deepEqual(await movedAfter(play, Array(5).fill(2 * SECOND)), [8, 7, 6, 5, 4, 3, 2, 1]);
+  assert.deepEqual(await movedAfter(play, [50, 50]), [10, 9]);
+  assert.deepEqual(await movedAfter(play, [5 * SECOND]), [11, 10, 9]);
+  assert.deepEqual(await movedAfter(play, [5 * SECOND]), [12, 11]);
+  assert.deepEqual(await movedAfter(new BodyPlay(7), [0, SECOND, SECOND]), [3, 2]);
+});
+
+test("a one-off job that has run keeps its earlier times, unless its id is used again and again", async () => {
+  const play = new BodyPlay(8);
+  const runAndMove = (): Promise<number[]> => {
+    play.machine.clockMs = play.machine.state.jobs.dueAtMs[play.machine.job("reminder")] as number;
+    assert.notEqual(play.run("reminder"), 0);
+    return movedAfter(play, [SECOND]);
+  };
+  await movedAfter(play, [0, 0, 0]);
+  assert.deepEqual(await runAndMove(), [4, 3, 2, 1]);
+  await movedAfter(play, [SECOND, SECOND]);
+  assert.deepEqual(await runAndMove(), [7, 6]);
 });

@@ -72,8 +72,8 @@ export const bodies: readonly Mutant[] = [
   mutant("H34c", "a backup's pin doesn't keep files", storageTest, { file: store, find: "    if (this.isPinned) return;\n", put: "" }),
   mutant("H34d", "a set takes the outline for the previous revision", jobsTest, {
     file: "src/jobs/earlier-revisions.ts",
-    find: "if (outline === undefined && removal === undefined) return definition;",
-    put: "if (removal === undefined) return definition;",
+    find: "if (outline === undefined && removal === undefined) {",
+    put: "if (removal === undefined) {",
   }),
   mutant("H34d", "a dead letter's payload leaves the state", jobsTest, {
     file: "src/jobs/apply/executions.ts",

@@ -6,6 +6,11 @@ const kept = "test/jobs/revisions.test.ts";
 const route = "test/api/rollback.test.ts";
 
 export const revisions: readonly Mutant[] = [
+  mutant("H23e", "a debounced job keeps all its revisions", "test/jobs/revisions.test.ts", {
+    file: "src/jobs/past.ts",
+    find: "if (revision <= limits.fewRevisionsMax) return",
+    put: "return",
+  }),
   mutant("H23e", "a change that leaves the schedule alone isn't kept", SEEDS, {
     file: "src/jobs/apply/applychanges.ts",
     find: 'turn ?? (undo && ({ did: "edit", by } as const))',

@@ -12,7 +12,7 @@ import { isTimed, type SpecSettings } from "../../definition/spec.ts";
 import type { Bulk, CreateMode } from "../bulk.ts";
 import { comparable, decodeDefinition, specDigest, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { branchOf } from "../lineage.ts";
-import { withoutChanges } from "../past.ts";
+import { pastBeforeSet } from "../past.ts";
 import { refused, refusedField, refusedJob, stale, type ExistingJob, type RefusedJob, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -200,7 +200,7 @@ function upsert(state: State, asked: Request, index: number): Outcome {
   const wasDeleted = jobs.has(target.job, jobFlags.deleted);
   const hasRun = !wasDeleted && !isRestart && !isUnique && hasRunAtItsTime(state, target, request);
   const hasPast = request.spec.paused || !request.added.fields.oneShot;
-  const before = target.job === 0 ? withEarlierBody(target.definition, target.ended as Ended, hasPast) : target.definition;
+  const before = target.job === 0 ? withEarlierBody(state.version, target.definition, target.ended as Ended, hasPast) : target.definition;
   const job = target.job === 0 ? revive(state, target.ended as Ended, request.added.fields.classText) : target.job;
   if (wasDeleted || target.job === 0) jobs.mark(job, jobFlags.paused, request.spec.paused);
   if (hasRun) return keepOutcome(state, { ...target, job, definition: before }, request);
@@ -231,7 +231,7 @@ function hasRunAtItsTime(state: State, target: UpsertTarget, { spec: { schedule 
 function keepOutcome(state: State, { job, definition, lastAtMs }: UpsertTarget, request: Request): Outcome {
   const { jobs } = state;
   const isPaused = jobs.has(job, jobFlags.paused);
-  const past = isPaused ? definition.past : withoutChanges(definition, jobs.revision[job] as number);
+  const past = isPaused ? definition.past : pastBeforeSet(state, definition, jobs.revision[job] as number);
   redefine(state, job, { ...amended(request, lastAtMs, isPaused), nextDueMs: 0 }, jobs.dueAtMs[job] !== 0, { ...definition, past });
   state.replaced++;
   return { status: "replaced", afterMs: lastAtMs - 1, ordinal: 0 };
@@ -337,9 +337,8 @@ function replaceWithOneOff(state: State, { job, definition, spec, lastAtMs }: Up
   const keepsPlace = isWaiting && !isPaused && wantedMs <= clockMs && oldDueMs !== 0 && oldDueMs <= clockMs && !mayBeMissed;
   const kept = keepsPlace ? queued : 0;
   const added = amended(request, keepsPlace ? oldDueMs : dueMs, isPaused);
-  // Clear a one-off job's change history. Otherwise, a caller that debounces by replacing the job would rewrite a long history many times a
-  // second. A paused job keeps its change history, which records who paused it.
-  const past = isPaused || spec.schedule.kind !== "at" ? definition.past : withoutChanges(definition, jobs.revision[job] as number);
+  // A paused job keeps its change history, which records who paused it.
+  const past = isPaused || spec.schedule.kind !== "at" ? definition.past : pastBeforeSet(state, definition, jobs.revision[job] as number);
   redefine(state, job, kept === 0 ? added : { ...added, nextDueMs: 0 }, true, { ...definition, past, firstSetAtMs });
   if (request.mode?.keepsSignals === true) carrySignals(state, job, kept);
   replaceRuns(state, job, kept);
