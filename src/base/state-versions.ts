@@ -163,6 +163,8 @@ export const introducedIn = {
   keptDurations: 8,
   /** A set keeps a one-off job's earlier revisions, unless the job is debounced. */
   oneOffRevisions: 8,
+  /** A run keeps its last error when a stopping worker hands it back. */
+  keptErrors: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

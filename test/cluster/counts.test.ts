@@ -142,6 +142,7 @@ test("a type has been retrying since its first failure, whatever waited or was h
   assert.partialDeepStrictEqual(await node.counts(), { retrying: 1, retryingSinceMs: undefined, lastRetry: undefined });
   attempt("failing", "failed", "HTTP 500");
   attempt("failing", "failed", "HTTP 503");
+  attempt("failing", "notStarted", "declined by its worker");
   attempt("deployed", "notStarted", "interrupted by its worker");
   attempt("deployed", "notStarted", NODE_LEFT);
   const expected = { retrying: 2, retryingSinceMs: NOON + 2 * MINUTE_MS, lastRetry: { jobId: "failing", error: "HTTP 503" } };

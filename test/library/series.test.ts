@@ -135,6 +135,19 @@ test("a waiting run goes with its occurrence, which runs once if an edit brings 
   assert.deepEqual(reminders.attempts, ["03-01 08:00 for 03-01 08:10"]);
 });
 
+test("an occurrence runs if one set removes it, and another brings it back at the same moment", async () => {
+  await using reminders = await Reminders.start();
+  const { queues, jobs } = reminders.pawl.client;
+  const set = (at: string): Promise<unknown> =>
+    jobs.upsert({ job_id: ID, job_type: "remind", payload: at, schedule: { at, timezone, before: "30m" } }, { if_exists: "replace" });
+  await queues.pause("default");
+  await reminders.set({ at: "2027-03-01T08:10", timezone, before: "31m" });
+  await Promise.all([set("2027-03-01T10:00"), set("2027-03-01T08:10")]);
+  await queues.resume("default");
+  await reminders.until("03-01 12:00");
+  assert.deepEqual(reminders.attempts, ["03-01 08:00 for 03-01 08:10 2027-03-01T08:10"]);
+});
+
 test("a set can end a series, but a new job needs an event that is still to come", async () => {
   await using reminders = await Reminders.start();
   const ended = { rrule: ["DTSTART:20200301T090000", "RRULE:FREQ=DAILY;UNTIL=20200401T000000Z"], timezone };

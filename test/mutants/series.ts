@@ -45,7 +45,7 @@ export const series: readonly Mutant[] = [
     find: "const others = series.between(eventMs, nextMs);",
     put: "const others = series.between(Infinity, nextMs);",
   }),
-  mutant("H61g", "a set is applied to a later revision than it was computed from", simulated, {
+  mutant("H61g", "a set is applied to a later revision than it was computed from", library, {
     file: items,
     find: "jobs.is(job, generation, revision) && !jobs.has",
     put: "generation + revision > 0 && !jobs.has",

@@ -65,6 +65,7 @@ import { decideId, settleId } from "./kept-ids.ts";
 import { fillRecord } from "./run-record.ts";
 import { forgetEvents, isSeriesJob, recordedEvents } from "../events.ts";
 import { EXPIRED, runExpiresAtMs } from "../expiry.ts";
+import { wasWorkerStopping } from "../../base/notstarted.ts";
 import { countOutcome, takeOutcome } from "./late-outcomes.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
@@ -192,7 +193,8 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   }
   detach(state, slot);
   state.live.setLosses(slot, losses);
-  if (why !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
+  const hidesError = wasWorkerStopping(why) && countedAttempts(state, slot) > 0 && supports(state, "keptErrors");
+  if (why !== "" && !hidesError) state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
   state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, skipsPause(state, slot, notBeforeMs) ? usualMs : Math.max(usualMs, notBeforeMs));
