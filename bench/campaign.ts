@@ -19,14 +19,17 @@ async function secondsOf(work: Promise<unknown>): Promise<number> {
   return (performance.now() - beganMs) / 1_000;
 }
 
-export async function benchCampaign(scale: Scale, { jobs = scale === "full" ? 1_000_000 : 2_000, nodes = 1 }: BenchOptions): Promise<Figure[]> {
+export async function benchCampaign(
+  scale: Scale,
+  { jobs = scale === "full" ? 1_000_000 : 2_000, nodes = 1 }: BenchOptions,
+): Promise<Figure[]> {
   await using cleanup = new AsyncDisposableStack();
   const cluster = cleanup.adopt(await BenchCluster.start({ nodes }), (each) => each.stop());
   const access = { servers: cluster.nodes.map(({ api }) => api), token: cluster.token };
   const pawl = cleanup.use(connect({ ...access, retryFor: "2m", logger: { warn: () => undefined } }));
   const client = cleanup.adopt(createClient(access), (each) => each.close());
   const memory = new MemoryWatch(cluster.nodes);
-  const provider = { isDown: false, messages: new Uint8Array(jobs), sent: 0, refused: 0, };
+  const provider = { isDown: false, messages: new Uint8Array(jobs), sent: 0, refused: 0 };
   const attempts: { readonly executionId: string; readonly attempt: number }[] = [];
   const notify = defineJob("notify", {
     retry: { attempts: 100, delay: "1s", maxDelay: "5s" },

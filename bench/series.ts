@@ -118,5 +118,7 @@ async function costlyRules(cluster: BenchCluster, node: BenchNode, scale: Scale)
   await client.close();
   const medians = longest.map((times) => quantile(times, 0.5));
   say(`longest turn by rule, in ms: ${medians.map((ms) => ms.toFixed(1)).join(", ")}`);
-  return known([{ figure: "longest turn of the core thread with the costliest rule", value: Math.max(...medians), unit: "ms", aim: "< 10" }]);
+  return known([
+    { figure: "longest turn of the core thread with the costliest rule", value: Math.max(...medians), unit: "ms", aim: "< 10" },
+  ]);
 }

@@ -165,6 +165,8 @@ export const introducedIn = {
   oneOffRevisions: 8,
   /** A run keeps its last error when a stopping worker hands it back. */
   keptErrors: 8,
+  /** A one-off job that was missed satisfies a dependency on its completion. */
+  missedItems: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -21,6 +21,7 @@ export function chosenSettings({ class: own, namespace, keep }: SpecSettings, de
     rate: own.rate !== undefined,
     placement: own.placement.tags.length > 0,
     keep: keep !== undefined,
+    expires: own.expiresMs !== undefined,
     // Or the libraries of 0.7.0 would warn that a job lacks it.
     large_values: true,
   };

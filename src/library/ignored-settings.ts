@@ -24,6 +24,7 @@ export function settingsIn(own: JobSettings, namespace?: string): (readonly [nam
     ["rate", "rate", own.rate],
     ["tags", "placement", own.tags?.length],
     ["keep", "keep", own.keep?.completed ?? own.keep?.failed],
+    ["expires", "expires", own.expires],
   ];
   return all.flatMap(([name, field, isSet]) => (isSet ? [[name, field] as const] : []));
 }

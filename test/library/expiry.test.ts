@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defineJob, defineWorkflow } from "../../src/library/index.ts";
+import { defineJob, defineWorkflow, jobItem } from "../../src/library/index.ts";
 import { testPawl } from "../../src/testing/index.ts";
 import { ID, Reminders, timezone } from "./reminders.ts";
 import { down, now } from "./workflow-play.ts";
@@ -117,4 +117,27 @@ test("an alert reports an expired run, whether or not it was queued", async () =
     await reminders.until("03-01 09:15");
     assert.deepEqual(reminders.attempts, ["03-01 09:10 for undefined alert"]);
   }
+});
+
+test("a group gets its summary although items expire, at once or while they wait", async () => {
+  const send = defineJob("send", { expires: "1m", rate: "1/1d", concurrencyKey: "k", run: (_user: number) => "sent" });
+  const report = defineJob("report", { run: (_payload: unknown, { upstream }) => upstream.map(({ status }) => status) });
+  await using pawl = await testPawl({ jobs: [send, report] });
+  const items = [jobItem(1, { at: new Date(pawl.now().getTime() - 120_000) }), 2, 3];
+  const group = await pawl.enqueueMany(send, items, { key: "news", then: report });
+  await pawl.advance("2m");
+  assert.deepEqual(await group.summary.result(), ["missed", "completed", "missed"]);
+});
+
+test("a job that is added after its upstream job expired runs on completion, but not on success or failure", async () => {
+  await using reminders = await Reminders.start();
+  await reminders.set({ at: "2027-03-01T07:59:30", timezone }, { expires: "10s" });
+  const { jobs } = reminders.pawl.client;
+  const statuses = [];
+  for (const on of ["completion", "success", "failure"] as const) {
+    await jobs.submit({ job_id: on, job_type: "remind", payload: "", depends_on: [{ job_id: ID, on }] });
+    await reminders.pawl.advance("1s");
+    statuses.push((await jobs.get(on)).status);
+  }
+  assert.deepEqual(statuses, ["completed", "skipped", "skipped"]);
 });

@@ -215,7 +215,10 @@ test("an outage of more events than one turn takes on still catches up the newes
     "03-01 09:00 missed (misfire) x256",
     "03-12 01:00 missed (misfire) x3",
   ]);
-  assert.deepEqual(reminders.attempts.map((text) => text.slice(-5)), ["04:00", "05:00", "06:00", "07:00", "08:00"]);
+  assert.deepEqual(
+    reminders.attempts.map((text) => text.slice(-5)),
+    ["04:00", "05:00", "06:00", "07:00", "08:00"],
+  );
 });
 
 test("after a pause, the misfire policy counts events, and `why` takes an event's time", async () => {

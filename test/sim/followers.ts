@@ -58,7 +58,7 @@ export class Followers {
   private readonly names = new Map<string, string>();
   private readonly jobOf = new Map<number, string>();
   private readonly newest = new Map<string, End & { readonly sequence: number }>();
-  private readonly ends = new Map<number, { readonly jobId: string; readonly how: string }>();
+  private readonly ends = new Map<number, { readonly jobId: string; readonly how: string; readonly isOneOff: boolean }>();
   private readonly followers = new Map<string, Follower>();
   /** Deleted jobs, tracked both by id and by row, because ids can be reused. */
   private readonly deleted = new Set<string>();
@@ -136,7 +136,8 @@ export class Followers {
       const how = endings[ending % KEPT] ?? "";
       const known = `${end?.how} of ${end?.jobId}`;
       demand(known === `${how} of ${before}`, "I13", `${jobId} names ${ordinal} as ${how} of ${before}, it is ${known}`);
-      demand(matchingOutcomes[on].has(how), "I13", `${jobId} runs for ${before} on ${on}, which ended as ${how}`);
+      const isMissedItem = on === "completion" && how === "missed" && end?.isOneOff === true;
+      demand(matchingOutcomes[on].has(how) || isMissedItem, "I13", `${jobId} runs for ${before} on ${on}, which ended as ${how}`);
       demand(follower.isJoin || !follower.named.has(ordinal), "I13", `${jobId} names end ${ordinal} of ${before} again`);
       follower.named.add(ordinal);
     }
@@ -144,7 +145,7 @@ export class Followers {
 
   private ended(jobId: string, isDeleted: boolean, { sequence, ordinal, ending, origin }: HistoryRow): void {
     const how = endings[ending] as string;
-    this.ends.set(ordinal, { jobId, how });
+    this.ends.set(ordinal, { jobId, how, isOneOff: how === "missed" && this.endsWithRun(jobId, origin) });
     this.newestOrdinal = ordinal;
     this.messageEnded(sequence, how);
     const isFailure = failures.has(how);

@@ -2,7 +2,7 @@
 // - A completed run satisfies `success` and `completion`, and resets `failure` to unmet.
 // - A run that failed or has an unknown outcome satisfies `failure` and `completion`, and resets `success`.
 // - A cancelled run satisfies `completion`, and resets the other two conditions.
-// - A missed or skipped run changes nothing.
+// - A missed or skipped run changes nothing, except that a one-off job that was missed satisfies `completion`.
 // A join (a job with several upstream jobs; see spans.ts) never resets a dependency. It ignores outcomes that don't satisfy the condition.
 // (F1) A job is released to run once all its dependencies are met. The dependencies then stay met, though a newer matching outcome can
 //      replace an older outcome.
@@ -25,12 +25,18 @@ import { awaitsEnd } from "./afterend.ts";
 const COMPLETED = endings.indexOf("completed");
 const FAILED = endings.indexOf("failed");
 const CANCELLED = endings.indexOf("cancelled");
+const MISSED = endings.indexOf("missed");
 
-/** Whether an outcome satisfies the condition `on`. Returns undefined if the run was missed or skipped. */
-function satisfies(on: number, ending: number): boolean | undefined {
+/** Whether an outcome satisfies the condition `on`. Returns undefined if the run changes nothing. */
+function satisfies(on: number, ending: number, isOneOff = false): boolean | undefined {
   if (ending % KEPT === COMPLETED) return on !== 1;
   if (isFailure(ending)) return on !== 0;
-  return ending === CANCELLED ? on === 2 : undefined;
+  return ending === CANCELLED || (ending === MISSED && isOneOff) ? on === 2 : undefined;
+}
+
+/** Whether a missed run of the job is its outcome. Otherwise, one expired item would cost a group its summary. */
+export function endsIfMissed(state: State, job: number): boolean {
+  return state.jobs.has(job, jobFlags.oneShot) && supports(state, "missedItems");
 }
 
 /** Whether the job will never start another run on its own. Ignores runs in progress. */
@@ -55,7 +61,7 @@ export function hear(state: State, follower: number, job: number, end: End, isNe
   if (row === undefined || edge === undefined) return;
   const done = (row.chain ?? chainOf(state, follower))?.done ?? 0;
   const wasReleased = isReady(row);
-  const isGood = end.ordinal === 0 ? undefined : satisfies(edge.on, end.ending);
+  const isGood = end.ordinal === 0 ? undefined : satisfies(edge.on, end.ending, endsIfMissed(state, job));
   if (!isJoin(row)) links.setEnds(edge, newestOf(edge.ends, end, isGood, wasReleased));
   else if (isGood && (end.to > done || done === 0)) links.setEnds(edge, endsOfJoin(state, edge.ends, end, wasReleased));
   const isLast = isNewest && jobs.liveCount[job] === 0 && isOver(state, job);
@@ -107,8 +113,8 @@ export function spansByHand(state: State, job: number, repeated: number, isRedri
 }
 
 /** Links a new job to a finished upstream job. If the condition isn't met and `isRedrivable` is set, the job waits for a redrive (F2). */
-export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean): Edge {
-  if (ordinal !== 0 && satisfies(on, ending)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
+export function edgeAfter(upstream: number, on: number, [ordinal, ending]: EndRef, isRedrivable: boolean, isOneOff: boolean): Edge {
+  if (ordinal !== 0 && satisfies(on, ending, isOneOff)) return { upstream: 0, on, ends: [{ ordinal, ending, ...unnumbered }] };
   return { upstream: isRedrivable ? upstream : 0, on, ends: noEnds };
 }
 

@@ -3,7 +3,7 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { KEPT, type EndRef } from "../about.ts";
-import { lastEndingOf, type Ended } from "../definition.ts";
+import { decodeDefinition, lastEndingOf, settingsOf, type Ended } from "../definition.ts";
 import { endings } from "../history.ts";
 import { refused, refusedField, type Reply } from "../reply.ts";
 import { countingEnds, type AfterSpec, type AlertSpec, type UpstreamSpec } from "../../definition/spec.ts";
@@ -15,7 +15,7 @@ import { noEnds, type Edge } from "../tables/linkrows.ts";
 import { limits } from "../../limits.ts";
 import { newChain } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
-import { edgeAfter, isOver, release } from "./dependencies.ts";
+import { edgeAfter, endsIfMissed, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { addReader } from "./applyleftovers.ts";
 
@@ -98,7 +98,7 @@ function edgeTo(state: State, { jobId, on }: UpstreamSpec, find: JobFinder): Edg
   if (job === 0) return edgeToEnded(state, jobId, code);
   if (jobs.liveCount[job] !== 0 || !isOver(state, job)) return { upstream: job, on: code, ends: noEnds };
   const end = lastEnd(state, jobId, jobs.history(job), Math.max(0, jobs.lastEnding(job)));
-  return edgeAfter(job, code, end, jobs.has(job, jobFlags.dead));
+  return edgeAfter(job, code, end, jobs.has(job, jobFlags.dead), endsIfMissed(state, job));
 }
 
 /** Returns a finished job's outcome. Prefers the dead letter, because the job's last history record may not describe a run. */
@@ -115,7 +115,8 @@ function edgeToEnded(state: State, jobId: string, on: number): Edge {
   const ended = findEnded(state, jobId) as Ended;
   const ordinal = !supports(state, "numberedChainRuns") ? Math.max(1, ended.ordinal) : ended.ordinal;
   const isRedrivable = findDeadLetter(state, jobId) !== undefined;
-  const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false);
+  const isOneOff = supports(state, "missedItems") && settingsOf(decodeDefinition(ended.definition)).schedule.kind === "at";
+  const edge = edgeAfter(0, on, lastEnd(state, jobId, ordinal, lastEndingOf(ended)), false, isOneOff);
   if (edge.ends.length > 0 || !isRedrivable) return edge;
   // Check the capacity again, as other jobs may have used it up since `tieProblem` ran. If none is left, don't wait for a redrive.
   if (reviveProblem(state, ended) !== undefined) return edge;

@@ -59,6 +59,6 @@ def chosen_settings(fields: Mapping[str, Any], namespace: str | None = None) -> 
         "queue": fields.get("queue") not in (None, "default", namespace),
         "priority": fields.get("priority", "medium") != "medium",
         "placement": fields.get("placement", {}).get("tags"),
-        **{name: fields.get(name) for name in ("heartbeat_timeout", "concurrency_key", "max_concurrent", "rate", "keep")},
+        **{name: fields.get(name) for name in ("heartbeat_timeout", "concurrency_key", "max_concurrent", "rate", "keep", "expires")},
     }
     return [name for name, value in is_chosen.items() if value]
