@@ -9,8 +9,7 @@ import { known, say, type BenchOptions, type Figure, type Scale } from "./figure
 import { MemoryWatch } from "./memorywatch.ts";
 import { reach } from "./sleepers.ts";
 
-/** Several times the worker's slots. */
-const LAST_ATTEMPTS = 500;
+const probe = defineJob("probe", { priority: "high", run: (_action: string, { token }) => Number(token) });
 const labels = { campaign: "spring" };
 
 async function secondsOf(work: Promise<unknown>): Promise<number> {
@@ -30,11 +29,11 @@ export async function benchCampaign(
   const client = cleanup.adopt(createClient(access), (each) => each.close());
   const memory = new MemoryWatch(cluster.nodes);
   const provider = { isDown: false, messages: new Uint8Array(jobs), sent: 0, refused: 0 };
-  const attempts: { readonly executionId: string; readonly attempt: number }[] = [];
+  const attempts: { readonly token: number; readonly attempt: number }[] = [];
   const notify = defineJob("notify", {
     retry: { attempts: 100, delay: "1s", maxDelay: "5s" },
-    async run(user: number, { executionId, attempt }) {
-      attempts.push({ executionId, attempt });
+    async run(user: number, { token, attempt }) {
+      attempts.push({ token: Number(token), attempt });
       await wait(20);
       if (provider.isDown) throw new Error(`503, refusal ${++provider.refused}`);
       provider.messages[user] = (provider.messages[user] as number) + 1;
@@ -46,7 +45,7 @@ export async function benchCampaign(
     jobItem(user, { key: `spring-${user}`, at: new Date(beganMs + (user % (jobs / 100)) * 10), labels: { user: String(user) } }),
   );
   const submitSeconds = await secondsOf(pawl.enqueueMany(notify, items, { labels }));
-  void pawl.work([notify], { concurrency: 100, signal: new AbortController().signal });
+  void pawl.work([notify, probe], { concurrency: 100, signal: new AbortController().signal });
   const campaign = pawl.jobs(notify);
   const outage = async (work: () => Promise<unknown>): Promise<void> => {
     provider.isDown = true;
@@ -54,29 +53,24 @@ export async function benchCampaign(
     await work();
     provider.isDown = false;
   };
-  /** How many of the last of these attempts began after Pawl had accepted the newest operation. */
-  const startedAfter = async (some: typeof attempts): Promise<number> => {
-    const acceptedMs = Math.max(...(await client.operations.list()).map(({ began_at: at }) => Date.parse(at)));
-    let count = 0;
-    for (const { executionId, attempt } of some.slice(-LAST_ATTEMPTS)) {
-      const run = await client.executions.get(executionId);
-      count += Number(run.attempt === attempt && Date.parse(run.start_time as string) > acceptedMs);
-    }
-    return count;
+  /** A token from just after Pawl has accepted the action. Tokens order the starts, whereas a handler begins a moment after its start. */
+  const tokenAfter = async (action: string): Promise<number> => {
+    await reach(1, async () => (await client.operations.list()).filter((each) => each.action === action).length);
+    return (await pawl.enqueue(probe, action)).result();
   };
-  let pauseSeconds = 0;
+  let [pauseSeconds, pausedToken] = [0, 0];
   await reach(jobs / 10, () => provider.sent);
   say("a tenth is sent; pausing during an outage");
-  await outage(async () => (pauseSeconds = await secondsOf(campaign.pause({ labels }))));
-  const afterPause = await startedAfter(attempts.filter(({ attempt }) => attempt === 1));
+  await outage(async () => ([pauseSeconds, pausedToken] = await Promise.all([secondsOf(campaign.pause({ labels })), tokenAfter("pause")])));
+  const afterPause = attempts.filter(({ token, attempt }) => attempt === 1 && token > pausedToken).length;
   const resumeSeconds = await secondsOf(campaign.resume({ labels }));
   await reach(jobs * 0.3, () => provider.sent);
   say("three tenths are sent; cancelling during an outage that ends meanwhile");
   let cancelling: Promise<number> | undefined;
   await outage(async () => void (cancelling = secondsOf(campaign.cancel({ labels }))));
-  const cancelSeconds = await cancelling;
+  const [cancelSeconds, cancelledToken] = await Promise.all([cancelling, tokenAfter("cancel")]);
   await reach(1, async () => Number((await campaign.counts()).running === 0));
-  const afterCancel = await startedAfter(attempts);
+  const afterCancel = attempts.filter(({ token }) => token > cancelledToken).length;
   const countSeconds = await secondsOf(campaign.counts({ labels, completed: true }));
   const { completed = 0, ...unfinished } = await campaign.counts({ labels, completed: true });
   const { cancelled = 0 } = await campaign.counts({ labels, status: "cancelled" });
