@@ -9,6 +9,7 @@ import { parseExecutionId } from "../base/token.ts";
 import { dropsOldRuns } from "../definition/misfire.ts";
 import { hashText } from "../base/checksum.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
+import { eventsOfId } from "../jobs/apply/recreate.ts";
 import { Bulk, mayReplace, schedulesIn } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
 import { classText, isSeriesText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
@@ -17,7 +18,7 @@ import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { awaitsRefresh } from "../jobs/refresh.ts";
 import { isSeries, patched, setAsOf } from "../definition/spec.ts";
-import type { JobSpec, WhenSpec } from "../definition/spec.ts";
+import type { EventSpan, JobSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { isUnsure } from "../jobs/unsure.ts";
@@ -180,7 +181,7 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
     case "wake_job":
       return { kind: "wakeJob", key, ref, jobId: change.jobId, only: change.only ?? "" };
     case "replace":
-      return { ...createCommand(state, change, key, nowMs), kind: "replace", ref };
+      return { ...createCommand(state, change, key, nowMs, eventsOfId(state, change.jobId, ref.job)), kind: "replace", ref };
     case "mute":
       return { kind: "mute", key, ref, untilMs: change.untilMs };
     case "trigger":
@@ -219,8 +220,8 @@ function respecified(state: State, ref: JobRef, paused: boolean): Uint8Array {
 type Creation = Pick<Extract<Change, { kind: "create" }>, "jobId" | "spec" | "payloadJson">;
 type CreateCommand = Extract<Command, { kind: "create" }>;
 
-function createCommand(state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number): CreateCommand {
-  const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), setAtMs(spec.schedule, nowMs), hashText(jobId));
+function createCommand(state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number, recorded?: readonly EventSpan[]): CreateCommand {
+  const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), setAtMs(spec.schedule, nowMs), hashText(jobId), recorded);
   return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec, payloadJson) };
 }
 

@@ -8,6 +8,7 @@ import type { State } from "../jobs/state.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import type { Pools } from "./pools.ts";
+import { skipsNext } from "./series.ts";
 
 /** `endMs` is when the last long absence ended. A short one counts only for jobs whose `misfire.within` is shorter still. */
 type Absences = { beganAtMs: number | undefined; endMs: number; short: { readonly endMs: number; readonly lengthMs: number } | undefined };
@@ -45,7 +46,7 @@ export class NodeBreaks {
     const absences = this.absencesOf(spec) ?? this.add(spec);
     const dueMs = jobs.dueAtMs[job] as number;
     absences.beganAtMs ??= dueMs < (this.firstPlanAtMs ?? 0) ? dueMs : this.nowMs;
-    const getsOnlyRecord = isUnsure(this.state, job) || this.state.skips.ofNext(job, dueMs) !== undefined;
+    const getsOnlyRecord = isUnsure(this.state, job) || skipsNext(this.state, job);
     return !getsOnlyRecord && pausesWithoutNode(this.state, job);
   }
 

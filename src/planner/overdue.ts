@@ -14,6 +14,7 @@ import { executionWaitsFor, jobWaitsFor } from "../jobs/views/waiting.ts";
 import { executionId } from "../base/token.ts";
 import { limits } from "../limits.ts";
 import { awaitsResume } from "../jobs/apply/admission.ts";
+import { skipsNext } from "./series.ts";
 
 /** How many table rows and job definitions to read between yields. Each batch takes well under a millisecond. */
 const ROWS_PER_PART = 262_144;
@@ -74,7 +75,7 @@ function eventOf(state: State, { job, slot, dueAtMs }: OverdueRun, { spec }: Ale
   const { jobs, live } = state;
   const isUnchanged = slot === 0 ? jobs.dueAtMs[job] === dueAtMs : live.job[slot] === job && dueAtMsOf(live, slot) === dueAtMs;
   if (!isUnchanged || !jobs.pool.has(job) || jobs.has(job, jobFlags.deleted) || state.alerts.rows.has(job)) return undefined;
-  if (slot === 0 ? state.skips.ofNext(job, dueAtMs) !== undefined : awaitsResume(state, slot)) return undefined;
+  if (slot === 0 ? skipsNext(state, job) : awaitsResume(state, slot)) return undefined;
   const definition = definitionOf(state, job);
   const { jobId } = definition;
   const subject = { jobId, spec: specOf(definition), isChild: state.ties.has(job, "parent") };

@@ -21,6 +21,13 @@ export function seriesOf(state: State, job: number): Series {
   return new Series(schedule, jobs.idHash[job] as number, recordedEvents(state, job), jobs.dueAtMs[job]);
 }
 
+/** Whether the job's next run is set to be skipped. */
+export function skipsNext(state: State, job: number): boolean {
+  const dueMs = state.jobs.dueAtMs[job] as number;
+  if (!state.skips.has(job)) return false;
+  return state.skips.ofNext(job, isSeriesJob(state, job) ? seriesOf(state, job).eventOf(dueMs) : dueMs) !== undefined;
+}
+
 /** By due time, the events of the items that record the job's passed times ahead of a change (H1f). */
 function settledEvents(settled: Uint8Array | undefined): Map<number, EventSpan> {
   const [item, events] = [new PlanCursor(settled ?? new Uint8Array(0)), new Map<number, EventSpan>()];

@@ -179,6 +179,8 @@ function resolveSkip(state: State, job: number, change: SkipChange & { readonly 
   if (window === undefined) return { refusal: `${jobId} has no upcoming run to skip` };
   if (upcoming.isAfterEnd) return { field: "at", refusal: `only the next run of ${jobId} can be skipped; leave the time out` };
   const shownMs = atMs === undefined ? undefined : upcoming.timeOf(atMs, nowMs);
+  if (isSeries(schedule) && shownMs !== undefined)
+    return { field: "at", refusal: `${jobId} has no event then; its first event after that is at ${formatInstant(shownMs)}` };
   const hint = shownMs === undefined ? ", or at any later time" : `; its first run after that is at ${formatInstant(shownMs)}`;
   return { field: "at", refusal: `${jobId} isn't due then${hint}` };
 }

@@ -154,6 +154,20 @@ const checks: Readonly<Record<string, Check>> = {
     assert.equal((await jobs.get("deleted")).status, "cancelled");
     assert.match(await pawl("apply --name series --dry-run", file), /Nothing to apply: 4 unchanged/);
   },
+
+  async "an apply that extends a finished series doesn't run its last event again"({ t, jobs, pawl }) {
+    const file = join(folder(t), "jobs.json");
+    const apply = (count: number): Promise<string> => {
+      const schedule = { rrule: [`DTSTART:${asLine(inDays(1))}`, `RRULE:FREQ=WEEKLY;COUNT=${count}`], before: "2d" };
+      writeFileSync(file, JSON.stringify([{ job_id: "extended", job_type: "noop", schedule }]));
+      return pawl("apply --name extended --yes", file);
+    };
+    await apply(1);
+    await until("it has finished", WAIT_MS, async () => (await jobs.get("extended")).status === "completed");
+    await apply(2);
+    const { last_run: last, next_run: next } = await jobs.get("extended");
+    assert.deepEqual([last, Date.parse(next ?? "")], [null, Date.parse(inDays(6))]);
+  },
 };
 
 test("series on the command line", async (t) => {

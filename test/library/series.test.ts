@@ -233,3 +233,17 @@ test("after a pause, the misfire policy counts events, and `why` takes an event'
   assert.deepEqual(reminders.attempts, ["03-04 12:00 for 03-04 09:00"]);
   assert.match((await jobs.why(ID, { at: "2027-03-02T09:00:00+01:00" })).text, /missed/);
 });
+
+test("a skip at a run's own time isn't told that the job isn't due then", async () => {
+  await using reminders = await Reminders.start();
+  await reminders.set({ rrule: daily(), timezone, before: "30m" });
+  await assert.rejects(reminders.pawl.client.jobs.skip(ID, { at: "2027-03-01T08:30" }), /event/);
+});
+
+test("a single event has the status of its run", async () => {
+  await using reminders = await Reminders.start();
+  reminders.during = () => reminders.pawl.delay("10m");
+  await reminders.set({ at: "2027-03-01T09:00", timezone, before: "30m" });
+  await reminders.until("03-01 08:31");
+  assert.equal(await reminders.status(), "running");
+});

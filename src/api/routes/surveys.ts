@@ -4,12 +4,12 @@
 import type { Static } from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { listedStatuses, type ListedStatus } from "../../jobs/places.ts";
-import type { Consistency } from "../../jobs/views.ts";
+import type { Answer, Consistency, Query } from "../../jobs/views.ts";
 import type { StatusCounts, SurveyQuestion } from "../../jobs/views/surveys.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
-import { read, type Reader } from "../reading.ts";
+import { read, type AnswerOf, type Reader } from "../reading.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import * as schemas from "../responses/survey-schemas.ts";
 import { byJob, executionFilterOf, jobFilterOf } from "./list-filters.ts";
@@ -96,13 +96,20 @@ async function countStatuses(backend: Backend, reader: Reader, query: Static<typ
   const add = (more: StatusCounts = {}, names = wanted): void =>
     names.forEach((name) => (counts[name] = (counts[name] ?? 0) + (more[name] ?? 0)));
   const isKept = filter.label === undefined;
+  const headers: Record<string, string> = {};
+  const ask = async <Kind extends Answer["kind"]>(question: Extract<Query, { readonly kind: Kind }>): Promise<AnswerOf<Kind>> => {
+    const answered = await read<Kind>(backend, reader, question, consistency);
+    Object.assign(headers, answered.headers);
+    return answered.answer;
+  };
   const reply = (next?: string): Result => ({
+    headers,
     body: { ...counts, complete: !next, cursor: next && [...Object.values(counts), next].join(".") },
   });
   const lettersCursor = position?.startsWith(AT_LETTERS) === true ? position.slice(AT_LETTERS.length) : undefined;
   if (lettersCursor === undefined && (finished.length > 0 || (!isKept && unfinished.length > 0))) {
     const question = { kind: "job_counts", filter, byStatus: finished.length > 0 ? "all" : "unfinished", cursor: position } as const;
-    const { answer } = await read<"job_counts">(backend, reader, question, consistency);
+    const answer = await ask<"job_counts">(question);
     add(answer.byStatus, isKept ? finished : wanted);
     if (answer.cursor !== undefined) return reply(answer.cursor);
   }
@@ -111,12 +118,12 @@ async function countStatuses(backend: Backend, reader: Reader, query: Static<typ
   const readsLetters = wanted.includes("failed") && (!isKept || error !== undefined);
   const kept =
     isKept && lettersCursor === undefined ? wanted.filter((each) => (each === "failed" ? !readsLetters : !isFinished(each))) : [];
-  const { types = [] } = kept.length === 0 ? {} : (await read(backend, reader, { kind: "job_types", ...place }, consistency)).answer;
+  const { types = [] } = kept.length === 0 ? {} : await ask<"job_types">({ kind: "job_types", ...place });
   for (const { completed: _, ...type } of types) add({ ...type, waiting: type.due + type.queued }, kept);
   if (!readsLetters) return reply();
   const letters = { ...byJob(selection), namespace: selection.namespace, ...place, error };
   const question = { kind: "dead_letters", filter: letters, limit: limits.pageMax, cursor: lettersCursor } as const;
-  const { page } = (await read<"dead_letters">(backend, reader, question, consistency)).answer;
+  const { page } = await ask<"dead_letters">(question);
   add({ failed: page.items.length });
   return reply(page.cursor && AT_LETTERS + page.cursor);
 }

@@ -32,7 +32,7 @@ import { isAtMostOnce } from "../delivery.ts";
 import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.ts";
 import { keepPlace } from "./places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
-import { CROWDED, recordEvents } from "../events.ts";
+import { CROWDED, recordEvents, isSeriesJob } from "../events.ts";
 import { dueExpiresAtMs, EXPIRED, runExpiresAtMs } from "../expiry.ts";
 import { correctRun } from "./corrected-runs.ts";
 
@@ -160,7 +160,8 @@ function made(state: State, job: number): void {
 function applyYield(state: State, item: PlanCursor): void {
   if (!isDue(state, item)) return;
   const { jobs, live } = state;
-  if (state.skips.ofNext(item.job, item.atMs) !== undefined) return;
+  // The skips of a series name events, and one of those can fall on another's due time.
+  if (state.skips.ofNext(item.job, item.atMs) !== undefined && !isSeriesJob(state, item.job)) return;
   let oldest = jobs.liveHead[item.job] as number;
   while (live.nextOfJob[oldest] !== 0) oldest = live.nextOfJob[oldest] as number;
   if (oldest === 0 || !isFull(state, item.job, state.classOf(item.job).spec)) return;

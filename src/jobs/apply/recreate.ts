@@ -1,12 +1,15 @@
 // Recreates a job for `pawl apply` (H25g). After all checks, the old job is deleted and the new job is created. The new job inherits
-// the old job's run count, its mute setting and any requests to skip a run. The new job starts its own history, and doesn't wait for the
-// old job's runs to finish. The command is called "replace", but `if_exists: "replace"` is in upsert.ts.
+// the old job's run count, its mute setting, its recorded events and any requests to skip a run. It starts its own history, and doesn't
+// wait for the old job's runs to finish. The command is called "replace", but `if_exists: "replace"` is in upsert.ts.
 
 import type { ByteReader } from "../../base/bytes.ts";
+import type { EventSpan } from "../../definition/spec.ts";
 import { untimedIn } from "../../definition/stored.ts";
 import { takeRef } from "../command.ts";
+import { carryEvents, recordedEvents } from "../events.ts";
 import { stale, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
+import { findEnded } from "../tables/endedrows.ts";
 import { withValueOn, type CopyRow } from "../tables/everynode.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { carryRuns, runCountOf } from "../tables/runcounts.ts";
@@ -24,6 +27,7 @@ export function applyRecreate(state: State, body: ByteReader, index: number): Re
   const found = findJob(state, jobId);
   const problem = (old === 0 && found === 0 ? undefined : old === 0 ? stale : current(state, ref)) ?? recreateProblem(state, old, added);
   if (problem) return problem;
+  const events = eventsOfId(state, jobId, old);
   const skips = upcomingSkips(state, old);
   const mutedUntilMs = state.alerts.rows.get(old)?.mutedUntilMs;
   const runCount = old === 0 ? 0 : runsMade(state, old);
@@ -37,6 +41,7 @@ export function applyRecreate(state: State, body: ByteReader, index: number): Re
     (job) => {
       if (untimedIn(added.fields.scheduleText) === undefined) state.skips.set(job, skips);
       carryRuns(state, job, runCount);
+      carryEvents(state, job, events);
     },
     counts,
   );
@@ -44,6 +49,13 @@ export function applyRecreate(state: State, body: ByteReader, index: number): Re
   const alert = state.alerts.rows.get(job);
   if (alert !== undefined && mutedUntilMs !== undefined) state.alerts.set(job, { ...alert, mutedUntilMs });
   return { kind: "done", status: "submitted", jobId, sequence: undefined, index };
+}
+
+/** The recorded events of the job that has this id, whether it is in the table or has finished. */
+export function eventsOfId(state: State, jobId: string, job: number): readonly EventSpan[] {
+  if (job !== 0) return recordedEvents(state, job);
+  const ended = findEnded(state, jobId);
+  return (ended?.status !== "cancelled" && ended?.events) || [];
 }
 
 /** How many runs count toward the job's `max_executions`. */

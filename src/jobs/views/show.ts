@@ -17,7 +17,7 @@ import type { HistoryRow } from "../history.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveStateNames, runKind } from "../tables/livetable.ts";
 import type { JobSpec } from "../../definition/spec.ts";
-import { mayHaveEvents, recordedEvents } from "../events.ts";
+import { isOneOffJob, mayHaveEvents, recordedEvents } from "../events.ts";
 import type { State } from "../state.ts";
 import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from "../views.ts";
 import { showPod } from "./pods.ts";
@@ -29,7 +29,7 @@ import { keptUntilOf, wholeDefinition } from "./bodies.ts";
 export function jobStatus(state: State, job: number): JobViewStatus | ExecutionViewStatus {
   const { jobs, live } = state;
   const newest = jobs.liveHead[job] as number;
-  if (jobs.has(job, jobFlags.oneShot) && newest !== 0) return liveStateNames[live.state[newest] as number] as ExecutionViewStatus;
+  if (newest !== 0 && isOneOffJob(state, job)) return liveStateNames[live.state[newest] as number] as ExecutionViewStatus;
   if (jobs.has(job, jobFlags.held)) return endings[jobs.lastEnding(job)] ?? "completed";
   if (jobs.has(job, jobFlags.paused)) return "paused";
   return jobs.has(job, jobFlags.follows) ? "waiting" : "scheduled";
