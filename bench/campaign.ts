@@ -3,7 +3,7 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import { createClient } from "../src/client/index.ts";
-import { connect, defineJob, jobItem } from "../src/library/index.ts";
+import { connect, defineJob, jobItem, type JobItem } from "../src/library/index.ts";
 import { BenchCluster } from "./cluster.ts";
 import { known, say, type BenchOptions, type Figure, type Scale } from "./figure.ts";
 import { MemoryWatch } from "./memorywatch.ts";
@@ -16,6 +16,13 @@ async function secondsOf(work: Promise<unknown>): Promise<number> {
   const beganMs = performance.now();
   await work;
   return (performance.now() - beganMs) / 1_000;
+}
+
+function messages(count: number): JobItem<number>[] {
+  const nowMs = Date.now();
+  return Array.from({ length: count }, (_, user) =>
+    jobItem(user, { key: `spring-${user}`, at: new Date(nowMs + (user % (count / 100)) * 10), labels: { user: String(user) } }),
+  );
 }
 
 export async function benchCampaign(
@@ -40,11 +47,7 @@ export async function benchCampaign(
       provider.sent++;
     },
   });
-  const beganMs = Date.now();
-  const items = Array.from({ length: jobs }, (_, user) =>
-    jobItem(user, { key: `spring-${user}`, at: new Date(beganMs + (user % (jobs / 100)) * 10), labels: { user: String(user) } }),
-  );
-  const submitSeconds = await secondsOf(pawl.enqueueMany(notify, items, { labels }));
+  const submitSeconds = await secondsOf(pawl.enqueueMany(notify, messages(jobs), { labels }));
   void pawl.work([notify, probe], { concurrency: 100, signal: new AbortController().signal });
   const campaign = pawl.jobs(notify);
   const outage = async (work: () => Promise<unknown>): Promise<void> => {

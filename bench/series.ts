@@ -98,7 +98,8 @@ export async function benchSeries(scale: Scale, { jobs = scale === "full" ? 1_00
 /** Each rule is set, recorded as missed for a year, and edited. The first round warms the code up, and the median of the others counts. */
 async function costlyRules(cluster: BenchCluster, node: BenchNode, scale: Scale): Promise<Figure[]> {
   const client = createClient({ servers: [node.api], token: cluster.token });
-  const exclusions = `EXDATE:${range(0, 1_000, (days) => written(Temporal.Now.plainDateISO("UTC").toPlainDateTime("09:00").add({ days }))).join()}`;
+  const today = Temporal.Now.plainDateISO("UTC").toPlainDateTime("09:00");
+  const exclusions = `EXDATE:${range(0, 1_000, (days) => written(today.add({ days }))).join()}`;
   const rules = [...COSTLY_RULES.map((rule) => [`RRULE:${rule}`]), ["RRULE:FREQ=DAILY", exclusions]];
   const longest: number[][] = rules.map(() => []);
   for (let round = 0; round < (scale === "full" ? 6 : 2); round++) {

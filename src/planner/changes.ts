@@ -220,7 +220,9 @@ function respecified(state: State, ref: JobRef, paused: boolean): Uint8Array {
 type Creation = Pick<Extract<Change, { kind: "create" }>, "jobId" | "spec" | "payloadJson">;
 type CreateCommand = Extract<Command, { kind: "create" }>;
 
-function createCommand(state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number, recorded?: readonly EventSpan[]): CreateCommand {
+function createCommand(
+  state: State, { jobId, spec, payloadJson }: Creation, key: KeyUse | undefined, nowMs: number, recorded?: readonly EventSpan[],
+): CreateCommand {
   const nextDueMs = spec.paused ? 0 : firstDue(withDays(state, spec.schedule), setAtMs(spec.schedule, nowMs), hashText(jobId), recorded);
   return { kind: "create", key, jobId, nextDueMs, ...fieldsOf(spec, payloadJson) };
 }
