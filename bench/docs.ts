@@ -1,8 +1,8 @@
-// Owns: docs/benchmarks/results.md, which is made of the template bench/results.md and the figures that were kept in docs/benchmarks/.
-// docs/benchmarks/parts.md is made of bench/parts.md in the same way, and docs/benchmarks.md of bench/summary.md.
+// Owns: the pages in bench/measured/ and the summary in docs/benchmarks.md. Each is made of a template in bench/templates/ and the figures
+// that were kept in docs/benchmarks/.
 //   node bin/run.mjs bench:docs
 // (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machines used, {{benches}} the
-//      names of all, and {{comparison}} the table beside other schedulers.
+//      names of all, and {{comparison}} the table beside other schedulers. {{hardware}} lists the machines without their benchmarks.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,8 +17,8 @@ import { withFigures } from "./summary.ts";
 
 const here = import.meta.dirname;
 const summaryFile = join(here, "..", "docs", "benchmarks.md");
-const file = join(here, "..", "docs", "benchmarks", "results.md");
-const partsFile = join(here, "..", "docs", "benchmarks", "parts.md");
+const file = join(here, "measured", "results.md");
+const partsFile = join(here, "measured", "parts.md");
 
 const SIDE_NAMES: Readonly<Record<string, string>> = { pawl: "Pawl", client: "Pawl's API client", floor: "bare server", bullmq: "BullMQ" };
 /** A table with more figures than this, or with a single row, gets a row for each figure instead. */
@@ -30,12 +30,12 @@ type Records = (name: string) => BenchRecord | undefined;
 
 /** docs/benchmarks.md as it must be. */
 export function renderedSummary(): string {
-  return withFigures(filled(readFileSync(join(here, "summary.md"), "utf8"), readRecord));
+  return withFigures(filled(readFileSync(join(here, "templates", "summary.md"), "utf8"), readRecord));
 }
 
-/** docs/benchmarks/results.md as it must be. */
+/** bench/measured/results.md as it must be. */
 export function rendered(records: Records = readRecord, comparison = readComparison(COMPARISON)): string {
-  return filled(readFileSync(join(here, "results.md"), "utf8"), records)
+  return filled(readFileSync(join(here, "templates", "results.md"), "utf8"), records)
     .replace("{{fleet}}", () => comparisonOf(readComparison(FLEET)))
     .replace("{{fleet aims}}", () => fleetAimsMarkdown(readComparison(FLEET)?.figures ?? []))
     .replace("{{polling fleet}}", () => comparisonOf(readComparison(POLLING_FLEET)))
@@ -44,9 +44,9 @@ export function rendered(records: Records = readRecord, comparison = readCompari
     .replace("{{comparison}}", () => comparisonOf(comparison, ["bulk", "handling", "ticking"]));
 }
 
-/** docs/benchmarks/parts.md as it must be. */
+/** bench/measured/parts.md as it must be. */
 export function renderedParts(records: Records = readRecord): string {
-  return filled(readFileSync(join(here, "parts.md"), "utf8"), records);
+  return filled(readFileSync(join(here, "templates", "parts.md"), "utf8"), records);
 }
 
 /** Leaves out the sides of another build (`--build`). `settings` are those that apply to this workload. */
@@ -68,12 +68,20 @@ function filled(text: string, records: Records): string {
   return text
     .replaceAll(/^\{\{figures ([\w-]+)\}\}$/gm, (_, name: string) => figuresOf(name, records(name)))
     .replaceAll("{{benches}}", () => benches.map(({ name }) => `\`${name}\``).join(", "))
-    .replaceAll("{{machine}}", () => machine(records));
+    .replaceAll("{{machine}}", () => machine(allOf(records)))
+    .replaceAll("{{hardware}}", () => hardware(allOf(records)));
 }
 
-function machine(records: Records): string {
+function allOf(records: Records): BenchRecord[] {
   const names = [...benches.flatMap(runsOf).map(({ name }) => name), FLEET, POLLING_FLEET, RECORDS, APPLICATION, COMPARISON];
-  const all = names.flatMap((name) => records(name) ?? []);
+  return names.flatMap((name) => records(name) ?? []);
+}
+
+function hardware(all: readonly BenchRecord[]): string {
+  return [...new Set(all.map(({ machine: on }) => `${on.processor} (${on.cores} cores, ${on.memoryGib} GiB)`))].join(" or ");
+}
+
+function machine(all: readonly BenchRecord[]): string {
   const byMachine = Map.groupBy(all, ({ machine: on }) =>
     `${on.processor}, ${on.cores} cores, ${on.memoryGib} GiB, ${on.system}, Node ${on.node}`);
   const [usual, ...others] = [...byMachine].toSorted(([, a], [, b]) => b.length - a.length);

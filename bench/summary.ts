@@ -1,4 +1,4 @@
-// Fills the placeholders of bench/summary.md from the recorded figures, so that the summary follows each new measurement.
+// Fills the placeholders of templates/summary.md from the recorded figures, so that the summary follows each new measurement.
 // `{{record; figure}}` or `{{record; figure; row}}` becomes one number. A comparison's figure becomes one cell for each scheduler.
 
 import assert from "node:assert/strict";
@@ -19,7 +19,7 @@ export function withFigures(template: string): string {
 
 /** That trial has no record, only its table among the results. */
 function failoverMs(column: string): string {
-  const lines = readFileSync(new URL("results.md", import.meta.url), "utf8").split("\n");
+  const lines = readFileSync(new URL("templates/results.md", import.meta.url), "utf8").split("\n");
   const cellsOf = (first: string): string[] => lines.find((line) => line.startsWith(`| ${first}`))?.split(/ ?\| ?/) ?? [];
   const cell = cellsOf("first start of a job due after the kill")[cellsOf("from the kill to the").indexOf(column)];
   return cell?.match(/[\d,]+/)?.[0] ?? assert.fail(`the failover trial has no column "${column}"`);

@@ -1,4 +1,4 @@
-// Compares what the same work costs among a fifth of the finished jobs and among all of them. bench/results.md has the method.
+// Compares what the same work costs among a fifth of the finished jobs and among all of them. bench/measured/results.md has the method.
 
 import { existsSync, globSync, renameSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -13,9 +13,9 @@ import { scalingPicture } from "../../bench/scaling-picture.ts";
 test("docs/benchmarks.md is what the kept figures make of it", () => {
   const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks.md"), "utf8");
   assert.equal(text, renderedSummary(), "run `npm run bench:docs`");
-  const results = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "results.md"), "utf8");
+  const results = readFileSync(join(import.meta.dirname, "..", "..", "bench", "measured", "results.md"), "utf8");
   assert.equal(results, rendered(), "run `npm run bench:docs`");
-  const parts = readFileSync(join(import.meta.dirname, "..", "..", "docs", "benchmarks", "parts.md"), "utf8");
+  const parts = readFileSync(join(import.meta.dirname, "..", "..", "bench", "measured", "parts.md"), "utf8");
   assert.equal(parts, renderedParts(), "run `npm run bench:docs`");
   const picture = readFileSync(join(import.meta.dirname, "..", "..", "docs", "pictures", "scaling.svg"), "utf8");
   assert.equal(picture, scalingPicture(), "run `npm run bench:docs`");

@@ -15,7 +15,7 @@ const pages = [
   "README.md",
   "CHANGELOG.md",
   "CONTRIBUTING.md",
-  ...["docs", "src", "clients", "test"].flatMap((folder) => filesIn(folder, /\.md$/)),
+  ...["docs", "bench/measured", "src", "clients", "test"].flatMap((folder) => filesIn(folder, /\.md$/)),
 ];
 const { files } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { readonly files: readonly string[] };
 const isPacked = (path: string): boolean => files.some((pattern) => matchesGlob(path, pattern) || path.startsWith(`${pattern}/`));

@@ -31,7 +31,7 @@ const BETTER: readonly (readonly [avoided: RegExp, better: string])[] = [
 const withoutCode = (text: string): string => text.replaceAll(/`[^`]*`|\]\([^)]*\)|\b\w+(?:[_/.]\w[\w-]*)+/g, "");
 
 function allTexts(): ProgramText[] {
-  const others = ["docs/benchmarks.md", "docs/benchmarks/results.md", "CHANGELOG.md", "cluster.example.toml"];
+  const others = ["docs/benchmarks.md", "bench/measured/results.md", "CHANGELOG.md", "cluster.example.toml"];
   const pages = [...manualPages(), ...others.map(pageAt)];
   assert.deepEqual(
     pages.filter(({ text }) => text === "").map(({ path }) => path),
