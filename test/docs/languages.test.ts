@@ -1,4 +1,4 @@
-// Runs the Go and Java programs in docs/examples/ against a real node. A language is skipped if it isn't installed.
+// Runs the PHP, Ruby, Go and Java programs in docs/examples/ against a real node. A language is skipped if it isn't installed.
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
@@ -13,6 +13,8 @@ import { TOKEN, layOut, until } from "../support/processes.ts";
 import { root } from "./pages.ts";
 
 const languages = [
+  { program: "php", probe: "--version", args: [], file: "enqueue.php" },
+  { program: "ruby", probe: "--version", args: [], file: "enqueue.rb" },
   { program: "go", probe: "version", args: ["run"], file: "enqueue.go" },
   { program: "java", probe: "--describe-module=jdk.compiler", args: [], file: "Enqueue.java" },
 ] as const;

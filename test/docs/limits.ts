@@ -12,18 +12,16 @@ export type Bound = {
 
 const bound = (what: string, limit: keyof typeof limits, beyond: ErrorCode | { readonly text: string }): Bound => ({ what, limit, beyond });
 
-const SHARED = { text: "`overloaded` for the caller who has most, whose oldest makes room for others" };
+const SHARED = { text: "`overloaded` for the caller who has the most" };
 
 export const bounds: readonly Bound[] = [
   bound("unfinished jobs in a cluster", "jobsMax", "capacity"),
   bound("unfinished jobs after [growing](capacity.md#more-than-10-million-jobs)", "jobsGrownMax", "capacity"),
   bound("distinct schedules among those jobs, not counting their start, end or anchor", "schedulesMax", "capacity"),
   bound("distinct combinations of type, queue, retry and other policies, not counting concurrency keys", "classesWithKeysMax", "capacity"),
-  bound("concurrency keys with a rate to remember: as many as jobs, and a further", "keyTimesSpare", { text: "runs with other keys wait" }),
   bound("unfinished runs, besides twice as many with steps", "liveExecutionsMax", {
     text: "[the fullest namespaces get no more](retries.md#when-retries-pile-up)",
   }),
-  bound("jobs that count failures across replaced runs", "streaksMax", { text: "others don't count them" }),
   bound("members", "nodesMax", { text: "more are refused" }),
   bound("connected workers, counting members, which always fit", "nodeNamesMax", "capacity"),
   bound("queues and namespaces with an operator's settings; pauses and drains always fit", "settingsMax", "capacity"),
@@ -33,13 +31,11 @@ export const bounds: readonly Bound[] = [
   bound("new idempotency keys per hour", "keysPerGenerationMax", "overloaded"),
   bound("job payload", "payloadMaxBytes", "too_large"),
   bound("earlier [revisions](changing-jobs.md#who-changed-what) of a job", "revisionsKeptMax", { text: "the oldest is dropped" }),
-  bound("size of a job's revision diffs", "revisionsKeptMaxBytes", { text: "the oldest are dropped, but never the last change" }),
   bound("inputs per job", "inputsMax", "invalid"),
   bound("characters in an input value", "inputValueMaxChars", "invalid"),
   bound("upcoming skips per job", "skipsPerJobMax", "conflict"),
   bound("jobs with upcoming skips", "jobsWithSkipsMax", "capacity"),
   bound("request body", "bodyMaxBytes", "too_large"),
-  bound("data discarded after a request is refused", "lingerMaxBytes", { text: "the connection is closed" }),
   bound("nesting depth of a handler's payload", "valueMaxDepth", "invalid"),
   bound("nesting depth of other JSON", "jsonMaxDepth", "invalid"),
   bound("characters in a cron expression", "cronMaxChars", "invalid"),
@@ -63,7 +59,6 @@ export const bounds: readonly Bound[] = [
   bound("alerts", "alertsMax", "capacity"),
   bound("job types that a namespace can declare", "declaredTypesMax", "capacity"),
   bound("concurrent bulk operations", "operationsMax", "overloaded"),
-  bound("further ones, for callers who have none running", "operationsSpare", "overloaded"),
   bound("a file to import or apply, other than a JSON list of jobs", "importDocumentMaxBytes", "config"),
   bound("a YAML file to apply that has no anchors or tags, without import flags", "importHeldMaxBytes", "config"),
   bound("runs per backfill", "backfillTimesMax", "unprocessable"),
@@ -81,7 +76,6 @@ export const bounds: readonly Bound[] = [
   bound("company login requests per second, per address and node", "companyStepsPerSecond", "overloaded"),
   bound("mapped groups per user", "companyGroupsMax", "forbidden"),
   bound("grants per user, token or group", "grantsMax", "invalid"),
-  bound("pending password checks per node", "passwordsWaitingMax", "overloaded"),
   bound("audit log records per book", "auditRecordsMax", { text: "the oldest are dropped" }),
   bound("stored result of a run", "largeValueMaxBytes", { text: "it is omitted, and the run gets a warning" }),
   bound("checkpoint of a run", "progressMaxBytes", "too_large"),
@@ -96,7 +90,6 @@ export const bounds: readonly Bound[] = [
   bound("large results that a run gets from children, or from upstream", "largeValuesMaxBytes", { text: "further ones are omitted" }),
   bound("topics per wait", "topicsPerWaitMax", { text: "the run fails" }),
   bound("levels of children", "childDepthMax", { text: "the calling run fails" }),
-  bound("a child's labels, including its parent's", "labelsMax", { text: "the calling run fails" }),
   bound("attempts per run", "attemptsMax", "invalid"),
   bound("uncounted attempts lost with their node", "lossesMax", { text: "the run fails" }),
   bound("concurrent runs per node", "slotsMax", { text: "`worker.slots` can't be higher" }),
@@ -106,7 +99,6 @@ export const bounds: readonly Bound[] = [
   bound("open calls per HTTP worker and node", "takeCallsPerWorkerMax", { text: "the oldest is refused as `overloaded`" }),
   bound("stored response of an HTTP job", "responseMaxBytes", { text: "the rest is read and discarded" }),
   bound("stored output per attempt and stream", "outputMaxBytes", { text: "the middle is dropped and counted" }),
-  bound("output in a node's memory", "outputsKeptMaxBytes", { text: "the oldest is dropped" }),
   bound("error text of an attempt", "errorTextMaxBytes", { text: "it is truncated" }),
   bound("changes queued at the leader", "proposalsWaitingMax", "overloaded"),
   bound("requests that wait for results, per node", "resultWaitsMax", SHARED),
@@ -119,7 +111,6 @@ export const bounds: readonly Bound[] = [
   bound("characters in a search", "searchMaxChars", "invalid"),
   bound("jobs or runs per page", "pageMax", "invalid"),
   bound("concurrent batch requests per node", "bulkRequestsMax", "overloaded"),
-  bound("default `node.grace_seconds` for runs when a node stops", "drainMs", { text: "they are stopped, and run again elsewhere" }),
 ];
 
 // oxfmt-ignore

@@ -1,4 +1,4 @@
-// The manual is held to the code: its example of embedding is the program that the tests run, and every command, flag, route, field,
+// The manual is held to the code: its example of a client is the program that the tests run, and every command, flag, route, field,
 // metric, file and page that it names exists, and the other way round. What this cannot see is whether its sentences are true. Its tables
 // that are made of the code are held to it by test/tidy.test.ts, its commands are run by typed.test.ts.
 
@@ -61,10 +61,8 @@ test("the README leads to the index, which lists every page", () => {
   assert.deepEqual(others.map(({ path }) => path).filter((path) => !linked.has(path)), []);
 });
 
-test("the examples of programs are those that the tests run", () => {
-  const programs = ["test/process/embed-example.ts", "test/docs/client-example.ts"].map((file) => readFileSync(join(root, file), "utf8"));
-  assert.deepEqual(blocksOf(pageAt("docs/embedding.md"), "ts").slice(1), programs);
-  assert.equal(blocksOf(pageAt("docs/testing.md"), "ts")[1], pageAt("test/testing/example.test.ts").text);
+test("the client's example is the program that the tests run", () => {
+  assert.deepEqual(blocksOf(pageAt("docs/embedding.md"), "ts").slice(1), [pageAt("test/docs/client-example.ts").text]);
 });
 
 test("the messages that troubleshooting explains are still said", () => {

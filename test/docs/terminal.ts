@@ -3,7 +3,7 @@
 // machine that administers a cluster. The programs `npm`, `sudo`, `crontab`, `ssh` and `scp` are replaced by stubs.
 
 import assert from "node:assert/strict";
-import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { ADMIN, type Lan, type LanOutput } from "../support/lan/lan.ts";
@@ -16,9 +16,9 @@ const SETUPS = join(import.meta.dirname, "setups");
 const CLUSTER = { web1: "10.0.0.1", web2: "10.0.0.2", web3: "10.0.0.3", web4: "10.0.0.4" };
 /** This folder is copied to ~/pawl if the page's setup script mentions it. */
 const PYTHON = "clients/python";
-const LANGUAGES = ["bash", "python", "php", "ruby", "toml", "yaml", "sql"];
+const LANGUAGES = ["bash", "python", "toml", "yaml", "sql"];
 /** If a code block starts with a comment that contains a file name, the block is saved under that name. */
-const FILE_NAME = /^(?:(?:#!|<\?php).*\n)?(?:<\?php )?(?:#|\/\/|--) ([\w/.-]+\.\w+)\n/;
+const FILE_NAME = /^(?:#!.*\n)?(?:#|\/\/|--) ([\w/.-]+\.\w+)\n/;
 
 export function setupOf({ path }: Page): string {
   const file = join(SETUPS, `${basename(path, ".md")}.sh`);
@@ -112,6 +112,5 @@ export class Terminal {
     chmodSync(at("/usr/local/bin/as"), 0o4755);
     lan.addCommand(machine, "sudo", 'exec as --reuid 0 --regid 0 --clear-groups env HOME=/root USER=root "$@"');
     lan.addCommand(machine, "crontab", 'if [ "$1" = -l ]; then cat ~/.crontab; else cat "$1" > ~/.crontab; fi');
-    if (existsSync("/usr/bin/php")) lan.addCommand(machine, "php", `exec ${realpathSync("/usr/bin/php")} "$@"`);
   }
 }

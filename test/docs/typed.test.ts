@@ -17,7 +17,7 @@ import { noObstacle, requires } from "../support/requires.ts";
 import { seaweedfs } from "../support/s3.ts";
 
 const isRecording = process.env["PAWL_RECORD"] === "1";
-const PROGRAMS = ["curl", "jq", "python3", "php", "ruby"];
+const PROGRAMS = ["curl", "jq", "python3"];
 /** Commands that run until stopped, each paired with a readiness check. Commands that end with `&` also keep running. */
 const SERVERS: readonly (readonly [RegExp, string])[] = [
   [/^pawl dev$/, "pawl job get once"],
