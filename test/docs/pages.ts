@@ -24,7 +24,7 @@ export function manualPages(): Page[] {
 
 /** The pages that `npm run docs` writes tables into. */
 export function tablePages(): Page[] {
-  return [...manualPages(), pageAt("test/mutants/README.md")];
+  return [...manualPages(), pageAt("test/mutants/README.md"), pageAt("bench/measured/faults.md")];
 }
 
 /** Cells of the first column of the tables, without backticks; of a part of the page, if its heading is given. */
