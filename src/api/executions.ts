@@ -67,7 +67,8 @@ export function executionRoutes(backend: Backend, followed: FollowedOutputs): re
         const { answer, headers } = await read(backend, origin, { kind: "execution", executionId });
         if (answer.execution === undefined) throw unknownExecution(executionId);
         const { fencing_token: newest, status } = presentExecution(answer.execution);
-        return { body: { newest: newest !== null && newest === body.fencing_token, status }, headers };
+        const { withdrawn } = answer.execution;
+        return { body: { newest: newest !== null && newest === body.fencing_token, status, ...(withdrawn && { withdrawn }) }, headers };
       },
     }),
     route({

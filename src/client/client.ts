@@ -443,7 +443,9 @@ function executionCalls(caller: Caller, json: Json) {
       json<Changed<"signalled">>({ method: "POST", path: path(executionId, "/signal"), body, change: true, idempotencyKey }),
     /** For targets: whether the work that came with this fencing token may still be done for it. */
     verify: (executionId: string, fencing_token: string) =>
-      json<{ newest: boolean; status: ExecutionStatus }>({ method: "POST", path: path(executionId, "/verify"), body: { fencing_token } }),
+      json<{ newest: boolean; status: ExecutionStatus; withdrawn?: "cancelled" | "replaced" }>({
+        method: "POST", path: path(executionId, "/verify"), body: { fencing_token },
+      }),
     /** For whoever does the work of an attempt: saves how far it has got, any JSON value up to 4 KiB, for the next attempt. */
     saveCheckpoint: (executionId: string, fencing_token: string, checkpoint: unknown, { idempotencyKey }: ChangeOptions = {}) =>
       json<{ status: "saved"; execution_id: string }>({

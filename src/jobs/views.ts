@@ -365,6 +365,8 @@ export type ExecutionView = StepLogView & {
   /** Where they were asked for: those that the node that answers remembers. */
   readonly attempts?: readonly AttemptView[] | undefined;
   // Of few; where one execution was asked for.
+  /** What happened to its job, or its event, during the running attempt. */
+  readonly withdrawn?: "cancelled" | "replaced";
   readonly inputs?: Readonly<Record<string, string>> | undefined;
   readonly eventMs?: number | undefined;
   readonly redriveOf?: string | undefined;

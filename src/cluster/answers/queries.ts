@@ -78,6 +78,7 @@ import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effe
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./families/family-views.ts";
 import { currentSequence } from "../../jobs/apply/continued-runs.ts";
+import { withdrawalOf } from "../../jobs/apply/step-attempts.ts";
 import { ReadAhead } from "./search/read-ahead.ts";
 
 type JobQuery = Extract<Query, { kind: "job" }>;
@@ -292,7 +293,7 @@ export class Queries {
     const current = query.orRedrive === true ? currentSequence(state, query.executionId) : 0;
     const id = current === 0 ? query.executionId : executionId(state.idSpace, current);
     const execution = await this.executions.one(read, id).then((run) => run && this.progress.withStep(run));
-    if (execution === undefined || !withAttempts) return execution;
+    if (execution === undefined || !withAttempts) return execution && { ...execution, ...withdrawalOf(state, id) };
     const { progress } = this.progress.of(id) ?? {};
     const rights = reader === 0 ? everything : rightsOf(state, reader);
     const steps = withSteps && (await this.withSteps(read, execution, rights));

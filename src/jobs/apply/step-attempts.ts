@@ -14,6 +14,8 @@ import { changeKind, openLog } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
 import { escapeBytes, withSizeRemedy } from "../../definition/large-values.ts";
 import { valueSizes } from "../steps.ts";
+import { parseExecutionId } from "../../base/token.ts";
+import type { ExecutionView } from "../views.ts";
 
 /** A write that fails its run. */
 export type StepProblem = Pick<RefusedJob, "code" | "message">;
@@ -48,6 +50,14 @@ function escapedSoFar({ steps }: State, log: StepLog): number {
 
 export function isUnwanted({ live, jobs }: State, slot: number): boolean {
   return live.state[slot] === liveState.cancelling || live.isReplaced(slot) || jobs.has(live.job[slot] as number, jobFlags.deleted);
+}
+
+/** A worker can ask this before it begins an attempt that was handed out just ahead of a change. */
+export function withdrawalOf(state: State, executionId: string): Pick<ExecutionView, "withdrawn"> {
+  const slot = state.live.find(parseExecutionId(state.idSpace, executionId) ?? 0);
+  if (slot === 0 || !isUnwanted(state, slot)) return {};
+  const isCancelled = state.live.state[slot] === liveState.cancelling || state.jobs.has(state.live.job[slot] as number, jobFlags.deleted);
+  return { withdrawn: isCancelled ? "cancelled" : "replaced" };
 }
 
 /** Counts a snooze and stops the attempt. If the run is no longer wanted or has snoozed too often, ends the run and returns false. */

@@ -2127,9 +2127,17 @@ class ExecutionsWakeResponse(TypedDict):
     execution_id: str
 
 
-class ExecutionsVerifyResponse(TypedDict):
+class _ExecutionsVerifyResponseRequired(TypedDict):
     newest: bool
     status: str
+
+
+class _ExecutionsVerifyResponseOptional(TypedDict, total=False):
+    withdrawn: Literal["cancelled", "replaced"]
+
+
+class ExecutionsVerifyResponse(_ExecutionsVerifyResponseRequired, _ExecutionsVerifyResponseOptional):
+    pass
 
 
 class ExecutionsCheckpointResponse(TypedDict):
