@@ -153,6 +153,7 @@ export class OutboxSender {
     const theirs = earlier.flatMap(({ job_id: jobId, job }) => subjectsOf({ jobId: String(jobId), text: columnText(job) }));
     if (earlier.length === outboxRowsMax || theirs.some((each) => subjects.has(each as string))) return "it follows a row that waits";
     const outcome = await pass({});
+    await deleteRefused(sql, id, selection["namespace"], subjects);
     const running = selection["cancel"] === true ? runningIn(outcome) : undefined;
     return running === undefined ? void erasedJobs(outcome) : `its erasure needs ${running} to end`;
   }
@@ -204,6 +205,20 @@ export class OutboxSender {
     if (mode === "replace") return changes.replace({ ...job, ...clock }, pawl as Instructions);
     if (mode === "keep_unfinished") return changes.keepUnfinished(job, pawl as Instructions);
     throw invalid("pawl.if_exists", 'expected "keep" or "replace", or "keep_unfinished"');
+  }
+}
+
+/** Deletes the rows before an erasure that have that person's data, and stayed because Pawl refused them. */
+async function deleteRefused(sql: RunSql, erasureId: string, namespace: unknown, subjects: ReadonlySet<unknown>): Promise<void> {
+  const query = `SELECT id, job_id, job FROM pawl_outbox WHERE error IS NOT NULL AND id < ? ORDER BY id DESC`;
+  const before = (id: string): ReturnType<RunSql> => sql(`${query} LIMIT ${libraryLimits.outboxRowsMax}`, id);
+  for (let rows = await before(erasureId); rows.length > 0; rows = await before(String(rows.at(-1)?.["id"]))) {
+    for (const { id, job_id: jobId, job } of rows) {
+      const text = columnText(job);
+      const own = orElse(() => parseRow(text ?? "")["namespace"], undefined) ?? namespace;
+      const isTheirs = own === (namespace ?? own) && subjectsOf({ jobId: String(jobId), text }).some((each) => subjects.has(each));
+      if (isTheirs) await sql("DELETE FROM pawl_outbox WHERE id = ?", String(id));
+    }
   }
 }
 

@@ -271,6 +271,22 @@ test("H50i: an erasure keeps its place among a person's rows, and only theirs wa
   assert.deepEqual([await send(), (await payloads()).includes("spared")], [{ sent: 2, refused: 0 }, false]);
 });
 
+test("an erasure takes that person's refused rows", async (t) => {
+  t.mock.method(console, "warn", () => undefined);
+  const { note, db, insert, outbox, send } = await started();
+  await outbox.set(note, "stored", { key: "stored", in: "1d", labels: { user: "42" } });
+  await outbox.set(note, "its job has the label", { key: "stored", cron: "never" });
+  for (const user of ["42", "43"]) await outbox.set(note, "it has a label", { key: user, cron: "never", labels: { user } });
+  insert("elsewhere", '{"namespace": "other", "labels": {"user": "42"}}');
+  await outbox.erase({ label: "user=42" }, { cancel: true });
+  await send();
+  const left = db.prepare("SELECT job_id FROM pawl_outbox").all();
+  assert.deepEqual(
+    left.map((row) => row["job_id"]),
+    ["default:note:43", "elsewhere"],
+  );
+});
+
 test("H50i: an erasure that is sent again takes no later job, and one that is incomplete or malformed is refused", async (t) => {
   t.mock.method(console, "warn", () => undefined);
   const { pawl, note, db, insert, outbox, send } = await started();
