@@ -167,6 +167,37 @@ class OutboxTest(unittest.TestCase):
         with self.assertLogs("pawl.outbox"):
             self.assertEqual(list(iter(self.sender.send, (0, 0))), [(0, 1)] * 2)
 
+    def test_an_erasure_takes_that_persons_refused_rows(self):
+        jobs, note = pawl.Pawl(client, namespace="default"), pawl.define_job("memo", input=str)
+        calls = jobs.outbox(self.cursor)
+        calls.set(note, "stored", key="stored", labels={"user": "50"}, in_=LATER)
+        calls.set(note, "its job has the label", key="stored", cron="never")
+        calls.set(note, "it has the label", key="new", labels={"user": "50"}, cron="never")
+        other = calls.set(note, "somebody else's", key="else", labels={"user": "51"}, cron="never")
+        elsewhere = self.add("elsewhere", namespace="other", labels={"user": "50"}, priority="x")
+        calls.erase(label="user=50", cancel=True)
+        self.database.commit()
+        with mock.patch.object(outbox, "ROUND_ROWS_MAX", 1), self.assertLogs("pawl.outbox"):
+            list(iter(self.sender.send, (0, 0)))
+        self.assertEqual([job_id for job_id, _ in self.left()], [other, elsewhere])
+
+    def test_sets_of_different_jobs_go_together_unless_their_order_matters(self):
+        together, arrived = threading.Barrier(3, timeout=20), []
+
+        def pawl_that_waits(request):
+            arrived.append(json.loads(request.body)["job_id"])
+            if arrived[-1].startswith("together"):
+                together.wait()
+            return 200, {}
+
+        names = ["together-1", "together-2", "together-3", "ordered-1", "ordered-2"]
+        for at, name in enumerate(names):
+            self.add(name, pawl={"if_exists": "replace", "idempotency_key": name}, **({"concurrency_key": "k"} if at >= 2 else {}))
+        self.database.commit()
+        with pawl.Client(scripted(self, pawl_that_waits).url, attempts=1) as slow:
+            with contextlib.closing(outbox.Sender(self.connect, slow)) as sender:
+                self.assertEqual((sender.send(), arrived[3:]), ((5, 0), names[3:]))
+
     def test_an_erasure_runs_the_hooks_that_it_waits_for_in_a_test(self):
         ran = []
         nap = pawl.define_workflow("nap", on_cancel=lambda _, attempt: ran.append("hook"))(lambda _, attempt: attempt.sleep("long", "30d"))

@@ -431,8 +431,8 @@ class Attempt:
         self._progress_at = now
         return Report(self._token, "running", to_json({"token": self._token, **fields}), {"token": self._token, "heartbeat": True})
 
-    def _declined(self) -> Report:
-        return Report(self._token, "results", to_json({"token": self._token, "outcome": "declined"}))
+    def _declined(self, why: str | None = None) -> Report:
+        return Report(self._token, "results", to_json({"token": self._token, "outcome": "declined", **({"error": why} if why else {})}))
 
     def _completed(self, result: object) -> Report:
         if self._has_heard_stop:

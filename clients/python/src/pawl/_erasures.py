@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -118,6 +119,11 @@ def job_waiter(wait: Callable[..., object], pause: Callable[[float], None], seco
         return True
 
     return await_job
+
+
+def erasure_row_id(label: str) -> str:
+    """It follows from the label, so that a worker finds the erasures of a job through the table's index."""
+    return ERASURE_ROW + hashlib.sha256(label.encode(errors="replace")).hexdigest()
 
 
 def checked_label(label: object) -> str:

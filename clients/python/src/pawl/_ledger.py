@@ -16,7 +16,7 @@ from typing import Any
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
 from ._light_types import LightTypes
-from ._runner import Handler, Processes, Runner, log
+from ._runner import Handler, Obstacle, Processes, Runner, log
 from ._steps import Answered
 
 REPORTS_MAX = 1000
@@ -31,7 +31,8 @@ OVERRUN_MAX_SECONDS = 30.0
 
 class Ledger:
     def __init__(
-        self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int, pool: Processes | None
+        self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, concurrency: int, slots: int, pool: Processes | None,
+        obstacle: Obstacle | None = None,
     ) -> None:
         self.newest = 0
         self.is_leaving = False
@@ -43,7 +44,7 @@ class Ledger:
         self._concurrency = concurrency
         self._slots = slots
         self._warned = ""
-        self._runner = Runner(handlers, loop, self._ended, pool)
+        self._runner = Runner(handlers, loop, self._ended, pool, obstacle=obstacle)
         self._changed = threading.Condition(threading.Lock())
         self._waiting: OrderedDict[str, Attempt] = OrderedDict()
         self._running: dict[str, Attempt] = {}

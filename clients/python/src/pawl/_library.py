@@ -19,7 +19,7 @@ from ._changes import BEING_CANCELLED, Changes
 from ._client import Client
 from ._definition import Around, JobDefinition, P, R, checked, handlers_of
 from ._details import check_details, details_from
-from ._erasures import ERASURE_ROW, ErasedJobs, Erasure, checked_label, job_waiter
+from ._erasures import ErasedJobs, Erasure, checked_label, erasure_row_id, job_waiter
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid, old_server_refusal
 from ._groups import GroupHandle, JobItem, ids_to_run_again
 from ._ids import Key, derive_id, group_label, key_text, new_id
@@ -617,7 +617,7 @@ class JobOutbox:
     def erase(self, *, label: str, cancel: bool = False, thorough: bool = False) -> None:
         """Like `Pawl.erase`. It comes after the earlier rows of the jobs with this label, and their later rows wait for it."""
         selection = {"label": checked_label(label), "namespace": self._pawl._own_namespace()}
-        self._write({"job_id": ERASURE_ROW + new_id(), **selection, "cancel": bool(cancel), "thorough": bool(thorough)})
+        self._write({"job_id": erasure_row_id(label), **selection, "cancel": bool(cancel), "thorough": bool(thorough)})
 
     def _stamp(self) -> str:
         return f"outbox-{int(self._pawl._now().timestamp() * 1000)}"

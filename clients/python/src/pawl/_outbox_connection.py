@@ -53,8 +53,8 @@ class SenderConnection:
         return reply.result()
 
     def check_lock(self) -> None:
-        """Raises if the lock has expired, as it does while this process is frozen."""
-        if self.holds_lock and time.monotonic() - self._heard_at > 2 * RENEW_SECONDS:
+        """Raises if the lock has expired, as it does while this process is frozen. Any thread can call it."""
+        if self.holds_lock and not self._is_inline and time.monotonic() - self._heard_at > 2 * RENEW_SECONDS:
             self.run(_ping)
 
     def close(self) -> None:

@@ -42,7 +42,7 @@ class DeferredRows:
         """Defers the row if it has to follow a deferred one."""
         if self.reason is None:
             return False
-        must_follow = "depends_on" in job or not self._keys.isdisjoint(_order_keys(job)) or not self._erasing.isdisjoint(subjects_of(job))
+        must_follow = "depends_on" in job or not self._keys.isdisjoint(order_keys(job)) or not self._erasing.isdisjoint(subjects_of(job))
         if must_follow:
             self._include(job)
         return must_follow
@@ -53,7 +53,7 @@ class DeferredRows:
 
     def _include(self, job: Mapping[str, Any]) -> None:
         self.job_ids.add(job["job_id"])
-        self._keys.update(_order_keys(job))
+        self._keys.update(order_keys(job))
 
 
 def subjects_of(job: Mapping[str, Any]) -> list[str]:
@@ -62,7 +62,7 @@ def subjects_of(job: Mapping[str, Any]) -> list[str]:
     return [job["job_id"], str(job.get("label", "")), *(f"{name}={value}" for each in labels for name, value in each.items())]
 
 
-def _order_keys(job: Mapping[str, Any]) -> list[str]:
+def order_keys(job: Mapping[str, Any]) -> list[str]:
     return [str(each["concurrency_key"]) for each in _jobs_in(job) if each.get("concurrency_key") and each.get("max_concurrent") in (None, 1)]
 
 

@@ -14,13 +14,15 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import Any, Protocol
+from typing import Any, Optional, Protocol
 
 from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
 from ._django import SharedConnections, close_old_connections
 from ._steps import run_now
 
 Handler = Callable[[Attempt], Any]
+#: Returns why an attempt must not start, if anything. It can block.
+Obstacle = Callable[[Attempt], Optional[str]]
 Caught = tuple[type[BaseException], ...]
 
 # How long the tasks that handlers left behind get to end.
@@ -94,8 +96,9 @@ class Runner:
 
     def __init__(
         self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, ended: Callable[[Report], None],
-        pool: Processes | None = None, threads: int = 0,
+        pool: Processes | None = None, threads: int = 0, obstacle: Obstacle | None = None,
     ) -> None:
+        self._obstacle = obstacle
         self._pool = pool
         self._handlers = handlers
         self._async_types = {job_type for job_type, handler in handlers.items() if is_async(handler)}
@@ -134,7 +137,8 @@ class Runner:
     def work(self) -> None:
         run = self._call if self._pool is None else self._pool.run
         while (attempt := self._queue.get()) is not None:
-            self._ended(run(attempt))
+            why = self._obstacle(attempt) if self._obstacle else None
+            self._ended(attempt._declined(why) if why else run(attempt))
 
     def _call(self, attempt: Attempt) -> Report:
         handler = self._handlers[attempt.job_type]
@@ -146,7 +150,7 @@ class Runner:
     def _start_task(self, attempt: Attempt) -> None:
         def done(task: asyncio.Task[Report]) -> None:
             del self._tasks[attempt]
-            # `_await` catches a cancellation, unless it comes before the task's first step.
+            # `_await` catches a cancellation, unless it comes before the handler is called.
             self._ended(attempt._declined() if task.cancelled() else task.result())
 
         self._loop_thread = threading.get_ident()
@@ -159,6 +163,8 @@ class Runner:
             attempt._has_heard_stop = True
 
     async def _await(self, attempt: Attempt) -> Report:
+        if self._obstacle and (why := await asyncio.to_thread(self._obstacle, attempt)):
+            return attempt._declined(why)
         calls: set[Future[Any]] = set()
         _thread_calls.set(calls)
         report = await await_handler(self._handlers[attempt.job_type], attempt) if attempt._begin() else attempt._declined()

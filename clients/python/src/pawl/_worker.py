@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 from ._caller import segment
 from ._client import Client
 from ._ledger import Ledger
-from ._runner import Handler, Processes, is_async, log, own_loop
+from ._runner import Handler, Obstacle, Processes, is_async, log, own_loop
 from ._session import Mailbox, Session
 from ._stop_signals import stopping_on_signals
 
@@ -63,6 +63,7 @@ class Worker:
         self._handlers: dict[str, Handler] = {}
         # Looked up now, because gevent may have replaced the class since this module was imported.
         self._mailbox: Mailbox = queue.SimpleQueue()
+        self._obstacle: Obstacle | None = None
         self._has_run = self._compares_settings = False
 
     def handler(self, job_type: str) -> Callable[[H], H]:
@@ -133,7 +134,7 @@ class Worker:
         name = self._name or default_name()
         lost_after = f"{round(self._lost_after * 1000)}ms"
         description = {"instance": uuid.uuid4().hex, "types": list(self._handlers), "lost_after": lost_after, **self._offer}
-        ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"], pool)
+        ledger = Ledger(self._handlers, loop, self._concurrency, self._offer["slots"], pool, self._obstacle)
         ledger.compares_settings = self._compares_settings
         home = (os.getpid(), *sorted(each.server.url for each in caller.servers))
         _warn_of_shared_types(home, description)

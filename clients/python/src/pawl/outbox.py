@@ -21,8 +21,8 @@ import sqlite3
 import sys
 import threading
 import uuid
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, suppress
 from datetime import datetime, timezone
 from typing import Any, NamedTuple, cast
 
@@ -35,12 +35,14 @@ from ._erasures import ERASURE_ROW, Erasure, ErasureIncomplete, checked_label
 from ._errors import PawlError, Rejected
 from ._job import with_time
 from ._outbox_connection import LOCK_SECONDS, QUERY_SECONDS, SenderConnection
-from ._outbox_rows import JOBS_MAX, DeferredRows, subjects_of
+from ._outbox_rows import JOBS_MAX, DeferredRows, order_keys, subjects_of
 from .types import NewJob
 
 __all__ = ["Round", "Sender", "add", "cancel"]
 
 ROUND_ROWS_MAX = 500
+# Each row of `set` has its own idempotency key, and so its own request. This many are under way at once.
+REQUESTS_MAX = 16
 # After so many rows that a proxy refuses on their own, it probably refuses everything.
 BLOCKED_ROWS_MAX = 3
 # These refusals say nothing against the row itself, so it stays first in line.
@@ -120,6 +122,8 @@ _Verdicts = dict[int, "PawlError | None"]
 
 class Sender:
     """Sends the outbox's rows in order. `connect` returns a new DB-API connection, which the sender then owns."""
+
+    _requests_max = REQUESTS_MAX
 
     def __init__(self, connect: Callable[[], Any], client: Client | None = None) -> None:
         self._connect = connect
@@ -218,12 +222,12 @@ class Sender:
             return change.action, bool(change.instructions.get("declare_type")), can_hold and change.row.is_followed
 
         for (action, declares, hold), same in itertools.groupby(changes, kind_of):
-            for group in [list(same)] if action in ("create", "keep") else [[change] for change in same]:
+            for group in [list(same)] if action in ("create", "keep") else _groups(same, action in _REPLACING):
                 self._send_group(database, group, declares, hold, verdicts)
 
     def _send_group(self, database: SenderConnection, group: Sequence[_Change], declares: bool, hold: bool, verdicts: _Verdicts) -> None:
         """A proxy refuses a whole batch for one row that it dislikes, so each row of such a batch then gets a request of its own."""
-        group = [change for change in group if not self._deferred.holds_back(change.job)]
+        group = [change for change in group if change.row.id not in verdicts and not self._deferred.holds_back(change.job)]
         if not group:
             return
         database.check_lock()
@@ -234,7 +238,7 @@ class Sender:
             if first.action in ("create", "keep"):
                 self._submit(group, declares, hold, verdicts)
             else:
-                verdicts[first.row.id] = self._send_alone(first, declares, hold)
+                self._send_together(database, group, declares, hold, verdicts)
         except Rejected as refusal:
             if not refusal._is_gateways or refusal.code in TRANSIENT or self._blocked >= BLOCKED_ROWS_MAX:
                 raise
@@ -246,6 +250,27 @@ class Sender:
             else:
                 self._blocked += 1
                 self._deferred.add(first.row.id, first.job, refusal)
+
+    def _send_together(self, database: SenderConnection, group: Sequence[_Change], declares: bool, hold: bool, verdicts: _Verdicts) -> None:
+        """An executor would accept no work once the main thread has ended, and a script's rows may still be on their way then."""
+        unsent = iter(group)
+        failures: list[BaseException] = []
+
+        def send() -> None:
+            try:
+                while not failures and (change := next(unsent, None)) is not None:
+                    database.check_lock()
+                    verdicts[change.row.id] = self._send_alone(change, declares, hold)
+            except BaseException as error:
+                failures.append(error)
+
+        with ExitStack() as threads:
+            for _ in group[1 : self._requests_max]:
+                (thread := threading.Thread(target=send, name="pawl-rows", daemon=True)).start()
+                threads.callback(thread.join)
+            send()
+        if failures:
+            raise failures[0]
 
     def _send_erasure(self, database: SenderConnection, change: _Change, verdicts: _Verdicts) -> None:
         subjects = {change.job["label"]}
@@ -287,6 +312,7 @@ class Sender:
         if len(earlier) == ROUND_ROWS_MAX or theirs & subjects:
             return "it follows a row that waits"
         erasure = run()
+        database.run(lambda connection: _delete_refused(connection.cursor(), change, subjects))
         if erasure.running is not None and request.get("cancel"):
             return f"its erasure needs {erasure.running} to end"
         erasure.checked()
@@ -343,6 +369,41 @@ class Sender:
                 verdicts[row.id] = self._not_applied(row, Rejected(error["code"], error["message"]))
         if obstacle is not None:
             raise obstacle
+
+
+def _groups(changes: Iterable[_Change], may_share: bool) -> Iterator[list[_Change]]:
+    """Splits rows into those that can be sent at once. Jobs with one concurrency key must arrive in their order."""
+    group: list[_Change] = []
+    keys: set[str] = set()
+    for change in changes:
+        own = order_keys(change.job)
+        if group and (not may_share or not keys.isdisjoint(own) or "depends_on" in change.job):
+            yield group
+            group, keys = [], set()
+        group.append(change)
+        keys.update(own)
+    yield group
+
+
+def _delete_refused(cursor: Any, erasure: _Change, subjects: set[str]) -> None:
+    """Deletes the earlier rows that have the erased person's data, and stayed because Pawl refused them."""
+    query = f"SELECT id, job_id, job FROM pawl_outbox WHERE error IS NOT NULL AND id < ? ORDER BY id DESC LIMIT {ROUND_ROWS_MAX}"
+    namespace, before = erasure.job.get("namespace"), erasure.row.id
+    while rows := _fetch(cursor, query, before):
+        theirs = []
+        for row in rows:
+            job = {"job_id": row[1]}
+            with suppress(Rejected):
+                job = _change_of(_Row(*row)).job
+            if namespace in (None, job.get("namespace", namespace)) and not subjects.isdisjoint(subjects_of(job)):
+                theirs.append(row[0])
+        _delete(cursor, theirs)
+        before = rows[-1][0]
+
+
+def _delete(cursor: Any, row_ids: Sequence[int]) -> None:
+    if row_ids:
+        _execute(cursor, f"DELETE FROM pawl_outbox WHERE id IN ({', '.join('?' * len(row_ids))})", *row_ids)
 
 
 def _execute(cursor: Any, statement: str, *values: object) -> Any:
@@ -466,9 +527,7 @@ def _action_of(instructions: Any) -> str:
 
 def _settle(connection: Any, rows: Sequence[_Row], verdicts: _Verdicts, release: str | None) -> None:
     cursor = connection.cursor()
-    sent = [row_id for row_id, verdict in verdicts.items() if verdict is None]
-    if sent:
-        _execute(cursor, f"DELETE FROM pawl_outbox WHERE id IN ({', '.join('?' * len(sent))})", *sent)
+    _delete(cursor, [row_id for row_id, verdict in verdicts.items() if verdict is None])
     for row in rows:
         if (refusal := verdicts.get(row.id)) is not None:
             # Escaped, because a character that the column can't store would block the outbox for good.

@@ -209,6 +209,9 @@ def _end(process: subprocess.Popen[bytes]) -> None:
 class _TestSender(Sender):
     """Works within the test's own transaction, so it takes no lock and never commits."""
 
+    # The same test must give the same order.
+    _requests_max = 1
+
     def __init__(self, database: Any, client: Client) -> None:
         super().__init__(lambda: database, client)
         self._uncommitted = SimpleNamespace(cursor=database.cursor, commit=lambda: None)

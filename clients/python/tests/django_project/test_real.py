@@ -3,17 +3,21 @@
 import json
 import logging
 import os
+import re
 import signal
 import subprocess
 import sys
 import tempfile
 import threading
 import uuid
-from contextlib import closing
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest import mock
 
 from django.conf import settings
+from django.core.exceptions import ValidationError
+from django.core.management import call_command
 from django.db import connection, transaction
 from django.tasks import TaskResultStatus, default_task_backend
 from django.test import TransactionTestCase, override_settings, tag
@@ -23,7 +27,7 @@ from pawl.django import jobs
 from pawl.django._sending import Courier, DjangoSender
 from pawl.django.models import OutboxRow
 from shop import tasks
-from shop.models import notes
+from shop.models import Note, notes
 from support import closed_port, until
 
 admin = pawl.Client(token=os.environ["ADMIN_TOKEN"])
@@ -42,6 +46,32 @@ def is_sent():
 def without_sending():
     """As if the process had died right after its commit."""
     return mock.patch.object(Courier, "wake")
+
+
+@contextmanager
+def stuck_outbox():
+    """Takes the senders' lock."""
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT pg_advisory_lock('pawl_outbox'::regclass::oid::bigint)")
+        try:
+            yield
+        finally:
+            cursor.execute("SELECT pg_advisory_unlock_all()")
+
+
+def without_pawl(test):
+    options = {"namespace": "shop", "servers": closed_port(test), "retry_for": 0}
+    return override_settings(TASKS={"default": {**settings.TASKS["default"], "OPTIONS": options}})
+
+
+def daily(*more):
+    """Its first reminder is due at once."""
+    start = f"{datetime.now(UTC) + timedelta(hours=1):%Y%m%dT%H%M%S}Z"
+    return start, {"rrule": [f"DTSTART:{start}", "RRULE:FREQ=DAILY", *more], "before": "2h"}
+
+
+def first_run(handle):
+    return until(lambda: [*admin.executions.list(job_id=handle.id)])[-1]
 
 
 class RealCase(TransactionTestCase):
@@ -96,6 +126,54 @@ class WorkerTest(RealCase):
             finished(tasks.note.get_result(jobs.enqueue(tasks.note, ["later"], key="later").id))
         self.assertEqual(notes(), ["later"])
 
+    def set_held(self, names, **options):
+        """Returns jobs that are due, in the queue `mail`, which is paused."""
+        jobs.queue("mail").pause()
+        self.addCleanup(jobs.queue("mail").resume)
+        task = options.pop("task", tasks.note)
+        options = {"queue": "mail", **(options or {"at": datetime.now(UTC)})}
+        handles = [jobs.set(task, [name], key=f"{self.name}-{name}", labels={"user": name}, **options) for name in names]
+        until(is_sent)
+        return handles
+
+    def test_no_task_starts_ahead_of_a_row_that_cancels_or_moves_it(self):
+        for flags, task in ([], tasks.note), (["--threads"], tasks.note_later):
+            worker, _ = self.start_worker(*flags)
+            start, series = daily()
+            handles = self.set_held(["cancelled", "moved", "erased", "untouched"], task=task)
+            handles += self.set_held(["excluded", "renamed"], task=task, **series)
+            with stuck_outbox(), without_sending():
+                jobs.cancel(handles[0].id)
+                jobs.set(task, ["moved"], key=f"{self.name}-moved", in_="1h")
+                jobs.erase(label="user=erased", cancel=True)
+                jobs.set(task, ["excluded"], key=f"{self.name}-excluded", **{**series, "rrule": [*series["rrule"], f"EXDATE:{start}"]})
+                jobs.set(task, ["new name"], key=f"{self.name}-renamed", **series)
+                jobs.queue("mail").resume()
+                until(lambda: all(run["attempt"] > 1 or run["end_time"] for run in map(first_run, handles)))
+                self.assertEqual(notes(), ["untouched"])
+            until(lambda: is_sent() and all(run["end_time"] for run in map(first_run, handles)))
+            self.assertEqual(notes(), ["untouched", "renamed"])
+            worker.terminate()
+            worker.wait(60)
+            Note.objects.all().delete()
+
+    def test_no_task_starts_whose_row_was_sent_just_after_it_was_handed_out(self):
+        worker, _ = self.start_worker()
+        handles = self.set_held(["cancelled", "moved"])
+        handles += self.set_held(["debounced"], in_="1h", at_latest=0) + self.set_held(["refreshed"], in_=0)
+        worker.send_signal(signal.SIGSTOP)
+        self.addCleanup(worker.send_signal, signal.SIGCONT)
+        jobs.queue("mail").resume()
+        until(lambda: all(first_run(each)["status"] == "running" for each in handles))
+        direct = pawl.Pawl(jobs.client, namespace="shop")
+        direct.cancel(handles[0])
+        for name in "moved", "debounced", "refreshed":
+            direct.set(pawl.define_job("shop.tasks.note", input=dict), {"args": ["later"]}, key=f"{self.name}-{name}", in_="1h")
+        worker.send_signal(signal.SIGCONT)
+        until(lambda: all(first_run(each)["end_time"] for each in handles))
+        # A job that is set all the time would otherwise never run.
+        self.assertEqual(sorted(notes()), ["debounced", "refreshed"])
+
     def test_a_crash_and_a_timeout_cost_one_attempt_and_leave_no_lock(self):
         self.start_worker()
         crashed = finished(tasks.fails.enqueue("crash"))
@@ -144,9 +222,11 @@ class WorkerTest(RealCase):
 
     def test_a_worker_that_could_not_work_says_why(self):
         narrow = admin.tokens.create(name="narrow", grants=["worker:run@shop"])["token"]
+        unerasing = admin.tokens.create(name="unerasing", grants=["worker:run@shop", "submitter@shop"])["token"]
         row_id = OutboxRow.objects.create(job_id="left").id
         for process, log, message in [
             (*self.manage("pawl_worker", PAWL_TOKEN=narrow), "the token lacks jobs:write"),
+            (*self.manage("pawl_worker", PAWL_TOKEN=unerasing), "the token lacks jobs:erase;"),
             (*self.manage("pawl_worker", PAWL_TOKEN="wrong"), "unauthorized"),
             (*self.manage("pawl_worker", database={"NAME": "postgres"}), "run manage.py migrate"),
             (*self.manage("pawl_worker", "--concurrency=0"), "concurrency must be at least 1"),
@@ -177,8 +257,7 @@ class OutboxTest(RealCase):
         self.assertEqual((process.wait(60), is_sent()), (0, True), log())
 
     def test_calls_with_keys_outlast_an_outage_in_order(self):
-        options = {"namespace": "shop", "servers": closed_port(self), "retry_for": 0}
-        with override_settings(TASKS={"default": {**settings.TASKS["default"], "OPTIONS": options}}):
+        with without_pawl(self):
             handle = jobs.set(tasks.add, [1], key="outage", in_="1h")
             jobs.enqueue_many(tasks.add, [[1], [2]], key="outage", in_="1h")
             self.assertEqual(tasks.add.get_result(handle.id).status, TaskResultStatus.READY)
@@ -188,6 +267,51 @@ class OutboxTest(RealCase):
         jobs.set(tasks.add, [2], key="outage", in_="1h")
         until(is_sent)
         self.assertEqual(admin.jobs.get(handle.id)["payload"]["args"], [2])
+
+    def test_a_form_hears_what_is_wrong_with_a_schedule(self):
+        good, bad = daily()[1], {**daily()[1], "rrule": ["DTSTART:20270301T090000Z", "RRULE:FREQ=WEEKLY;BYDAYS=MO"]}
+        jobs.validate_schedule(**good)
+        for schedule, message in [
+            (bad, '^RRULE has "BYDAYS", which isn.t supported; did you mean BYDAY'), ({**good, "before": "soon"}, "^before: "),
+            ({"cron": "* * * * *", "before": "1d"}, "^before: over 1000 events"), ({"cron": "@daily", "timezone": "Mars"}, "^timezone: "),
+            ({"rrule": "x" * 2_000_000}, "the limit is"), ({"rrule": "\ud800\0"}, "surrogate|Unicode"),
+        ]:
+            with self.subTest(message), self.assertRaises(ValidationError) as caught:
+                jobs.validate_schedule(**schedule)
+            self.assertRegex(caught.exception.messages[0], message)
+        self.assertRaisesRegex(pawl.Rejected, "did you mean rrule", jobs.validate_schedule, rule="")
+        self.assertEqual([*admin.jobs.list(job_type="validation")], [])
+        with without_pawl(self):
+            jobs.validate_schedule(**bad)
+
+    def test_a_refused_schedule_ends_the_old_one_and_stays_until_it_is_mended(self):
+        def set_rule(*more):
+            handle = jobs.set(tasks.add, [1], key="refused", **daily(*more)[1])
+            until(lambda: not OutboxRow.objects.filter(error=None).exists())
+            return admin.jobs.get(handle.id)["status"] == "cancelled", tasks.add.get_result(handle.id)
+
+        set_rule()
+        is_cancelled, result = set_rule("EXRULE:FREQ=DAILY")
+        self.assertEqual((is_cancelled, result.status, OutboxRow.objects.count()), (True, TaskResultStatus.FAILED, 1))
+        self.assertIn("EXRULE", result.errors[0].traceback)
+        is_cancelled, result = set_rule()
+        self.assertEqual((is_cancelled, result.status, is_sent()), (False, TaskResultStatus.READY, True))
+        jobs.cancel(tasks.add, "refused")
+
+    def test_the_migration_adopts_a_table_that_was_made_by_hand(self):
+        page = (Path(__file__).parents[4] / "docs" / "outbox.md").read_text()
+        table, index = re.findall("CREATE [^;]+", page.replace("BIGSERIAL", "INTEGER" if connection.vendor == "sqlite" else "BIGSERIAL"))
+        for statements, fake_initial in ([table, index], True), ([table, index], False), ([table], False):
+            call_command("migrate", "pawl", "zero", verbosity=0)
+            with connection.cursor() as cursor:
+                for statement in *statements, "INSERT INTO pawl_outbox (job_id) VALUES ('left')":
+                    cursor.execute(statement)
+                call_command("migrate", "pawl", fake_initial=fake_initial, verbosity=0)
+                self.assertIn("pawl_outbox_job", connection.introspection.get_constraints(cursor, "pawl_outbox"))
+            self.assertEqual(OutboxRow.objects.get().job_id, "left")
+            handle = jobs.set(tasks.add, [len(statements)], key="adopted", in_="1h")
+            until(is_sent)
+            self.assertEqual(admin.jobs.get(handle.id)["payload"]["args"], [len(statements)])
 
     def test_a_long_list_never_fills_the_outbox(self):
         sizes, send = [], DjangoSender.send_committed

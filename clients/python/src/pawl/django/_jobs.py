@@ -13,24 +13,26 @@ from functools import partial
 from typing import Any
 
 from asgiref.sync import sync_to_async
+from django.core.exceptions import ValidationError
 from django.db import connections, transaction
 from django.tasks import DEFAULT_TASK_QUEUE_NAME, Task
 from django.utils import timezone
 
-from .._caller import UNSET, Call, read_json, segment
+from .._caller import UNSET, Call, json_body, read_json, segment
 from .._changes import JOBS
 from .._client import Client
 from .._definition import Around, checked
-from .._errors import PawlError, invalid
+from .._errors import PawlError, Rejected, invalid
 from .._groups import GroupHandle
 from .._ids import Key, new_id
 from .._job_set import JobSet, JobSetChange
 from .._library import GROUP_LABEL, JobOutbox, Pawl, _check_same_list, _given, _has_key
-from .._options import merge
+from .._options import SCHEDULE_OPTIONS, check_names, merge, time_fields
 from .._queues import QueueHandle
 from .._results import JobHandle
 from .._runner import log
-from ._sending import Courier, DjangoSender, outbox_database, outbox_model
+from ._gate import DEBOUNCED_LABEL
+from ._sending import CALLERS_FAULT, Courier, DjangoSender, outbox_database, outbox_model
 from ._tasks import definition_of
 
 LIST_PART_ROWS = 2000
@@ -62,7 +64,20 @@ class DjangoPawl(Pawl):
     def set(self, job: Any, payload: Any = UNSET, *, key: Key, **options: Any) -> JobHandle[Any]:
         """Like `Pawl.set`."""
         definition, options = _resolved(job, options)
-        return self._write_job(JobOutbox.set, definition, payload, {**options, "key": key})
+        options, labels = {**options, "key": key}, options.get("labels") or {}
+        if isinstance(labels, Mapping) and (options.get("at_latest") is not None or not time_fields(options, self._now())):
+            options["labels"] = {**labels, DEBOUNCED_LABEL: "true"}
+        return self._write_job(JobOutbox.set, definition, payload, options)
+
+    def validate_schedule(self, **schedule: Any) -> None:
+        """Raises ValidationError if Pawl would refuse a `set` with these fields of a schedule. While Pawl is unreachable, they pass."""
+        check_names(schedule, ("at", *SCHEDULE_OPTIONS))
+        try:
+            self._try_job({"job_type": "validation", "namespace": self._own_namespace(), **time_fields({**schedule, "key": 0}, self._now())})
+        except PawlError as error:
+            if error.code not in CALLERS_FAULT or error._is_gateways:
+                return log.warning("can't validate a schedule, so it passes: %s", error)
+            raise ValidationError(error.message.removeprefix("schedule.").removeprefix("rrule: "), code="invalid") from None
 
     def cancel(self, job: Any, key: Any = None, *, running: bool = False, final: bool = False) -> None:  # type: ignore[override]
         """Like `Pawl.cancel`, but it can't tell whether there is such a job. It also takes a TaskResult's id."""
@@ -135,6 +150,21 @@ class DjangoPawl(Pawl):
                 self._check_list(jobs[at]["job_id"], label)
                 jobs[at] = merge(jobs[at], {"labels": {GROUP_LABEL: label}})
         return self._write_list(jobs, is_unique)
+
+    def _try_job(self, job: dict[str, Any]) -> None:
+        """Stores nothing. A request waits for this, so each member gets one short try."""
+        query, headers = {"if_exists": "replace", "declare_type": True, "dry_run": True}, {"content-type": "application/x-ndjson"}
+        caller, call = self.client._caller, Call("POST", f"{JOBS}/batch", query, headers, json_body(job), timeout=CHECK_SECONDS)
+        first, count = caller.avoid_silent(), len(caller.servers)
+        for turn in range(first, first + count):
+            try:
+                line = json.loads(caller.once(turn % count, call, lambda response: response.read()).splitlines()[0])
+                break
+            except PawlError:
+                if turn == first + count - 1:
+                    raise
+        if "error" in line:
+            raise Rejected(line["error"]["code"], line["error"]["message"])
 
     def _check_list(self, job_id: str, label: str) -> None:
         """Refuses another list under the same key. A row must not need the cluster, so that gets one short try."""

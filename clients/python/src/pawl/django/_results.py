@@ -57,10 +57,12 @@ def read_result(client: Client, alias: str, job_id: str) -> TaskResult:
     except Rejected as error:
         if error.code != "not_found":
             raise
-        if row is None:
-            raise TaskResultDoesNotExist(job_id) from None
+        job = None
+    if row is not None and (job is None or job["status"] == "cancelled"):
         refusal = TaskError(exception_class_path="pawl.Rejected", traceback=row.error)
         return _of_job(json.loads(row.job), alias, job_id, status=TaskResultStatus.FAILED, errors=[refusal])
+    if job is None:
+        raise TaskResultDoesNotExist(job_id)
     return _of_stored(client, alias, job)
 
 

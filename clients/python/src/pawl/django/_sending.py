@@ -15,12 +15,16 @@ from django.core.files import locks
 from django.db import connections, router
 
 from .._client import Client
+from .._errors import PawlError
+from .._options import is_recurring
 from .._outbox_connection import QUERY_SECONDS, SenderConnection
-from ..outbox import Round, Sender, _fetch, _log, _Row, _Verdicts
+from ..outbox import Round, Sender, _Change, _delete, _fetch, _log, _Row, _Verdicts
 
 #: How long a process keeps its sender's connection for the next commit.
 LINGER_SECONDS = 10.0
 TICK_SECONDS = 0.05
+#: The codes of refusals that are about the values of a call.
+CALLERS_FAULT = ("invalid", "unprocessable", "too_large")
 
 
 def outbox_model() -> Any:
@@ -37,6 +41,8 @@ class DjangoSender(Sender):
         super().__init__(partial(connections.create_connection, self._alias), client)
         self._last_id: int | None = None
         self._has_more = False
+        #: By job, the row that has set or cancelled it in this round.
+        self._settled: dict[str, int] = {}
 
     def send_committed(self) -> None:
         """Sends what is there now, except for rows that must wait. It ends even if others keep adding rows."""
@@ -48,7 +54,28 @@ class DjangoSender(Sender):
         if rows and self._last_id is None:
             self._last_id = database.run(lambda connection: _fetch(connection.cursor(), "SELECT MAX(id) FROM pawl_outbox"))[0][0]
         self._has_more = bool(rows) and rows[-1].id < (self._last_id or 0)
-        super()._deliver(database, rows, verdicts)
+        self._settled = {}
+        try:
+            super()._deliver(database, rows, verdicts)
+        finally:
+            if self._settled:
+                database.run(self._delete_outdated)
+
+    def _send_alone(self, change: _Change, declares: bool, hold: bool) -> PawlError | None:
+        """The application has committed the new schedule, so if Pawl refuses that, the old one must not go on in its place."""
+        refusal, schedule = super()._send_alone(change, declares, hold), change.job.get("schedule")
+        if refusal is None and change.action in ("replace", "cancel"):
+            self._settled[change.row.job_id] = change.row.id
+        is_series = change.action == "replace" and isinstance(schedule, dict) and (is_recurring(schedule) or "before" in schedule)
+        if is_series and refusal is not None and refusal.code in CALLERS_FAULT and not change.row.is_followed:
+            super()._send_alone(change._replace(action="cancel", instructions={}), False, False)
+        return refusal
+
+    def _delete_outdated(self, connection: Any) -> None:
+        """A refused row stays until its job is set or cancelled."""
+        query = f"SELECT id, job_id FROM pawl_outbox WHERE error IS NOT NULL AND job_id IN ({', '.join('?' * len(self._settled))})"
+        refused = _fetch(connection.cursor(), query, *self._settled)
+        _delete(connection.cursor(), [row_id for row_id, job_id in refused if row_id < self._settled.get(job_id, 0)])
 
     def _send_rows(self, job_ids: Sequence[str]) -> _Verdicts:
         with _turn_on_sqlite(connections[self._alias]):

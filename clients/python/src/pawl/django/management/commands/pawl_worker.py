@@ -20,11 +20,12 @@ from ...._errors import PawlError
 from ...._runner import log
 from ...._worker import Worker
 from ..._backend import connection, only_backend
+from ..._gate import Gate
 from ..._jobs import DjangoPawl
 from ..._sending import DjangoSender, outbox_database, outbox_model
 from ..._tasks import SCHEDULE_SET, discover, schedules
 
-PERMISSIONS = ("worker:run", "jobs:write", "jobs:read", "jobs:payload")
+PERMISSIONS = ("worker:run", "jobs:write", "jobs:read", "jobs:payload", "executions:verify", "jobs:erase")
 SENDER_STOP_SECONDS = 3.0
 WARN_EVERY_FAILURES = 30
 
@@ -63,8 +64,8 @@ class Command(BaseCommand):
 
 @contextmanager
 def _sending(pawl: DjangoPawl, worker: Worker, schedules_version: int) -> Iterator[None]:
-    """What is left goes first, or the worker would run reminders that were cancelled while it was down."""
-    with closing(DjangoSender(pawl.client)) as sender:
+    with closing(DjangoSender(pawl.client)) as sender, closing(Gate(pawl.client)) as gate:
+        worker._obstacle = gate.obstacle
         _keep_trying(worker, _check_table)
         _keep_trying(worker, lambda: _check_token(pawl))
         _keep_trying(worker, sender.send_committed)
@@ -87,7 +88,7 @@ def _check_token(pawl: DjangoPawl) -> None:
     """Pawl would refuse each row that the token may not send."""
     may = pawl.client.auth.me()["may"]
     if lacking := [each for each in PERMISSIONS if each not in may]:
-        raise CommandError(f"the token lacks {', '.join(lacking)}; grant it submitter and worker:run in the project's namespace")
+        raise CommandError(f"the token lacks {', '.join(lacking)}; grant it submitter, worker:run and jobs:erase in the project's namespace")
 
 
 def _keep_trying(worker: Worker, prepare: Callable[[], object]) -> None:
