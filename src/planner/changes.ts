@@ -46,7 +46,7 @@ import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workfl
 import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
 import { withLabels } from "../jobs/families/inheritance.ts";
 import { eraseFields } from "../jobs/erasure-commands.ts";
-import { eventsAtChange, withdrawals } from "./series.ts";
+import { eventsAtChange, lastSettledMs, withdrawals } from "./series.ts";
 import { currentSequence } from "../jobs/apply/continued-runs.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
@@ -296,7 +296,8 @@ function redateReplacement(
   // A deleted job's events don't count for the new one.
   const recorded = job === 0 ? (ended?.events ?? []) : ended === undefined ? eventsAtChange(state, job, settled) : [];
   if (lastAtMs < nowMs && recorded.length === 0 && !isSeries(schedule)) return;
-  const afterMs = Math.max(setAtMs(schedule, nowMs, bulk.baseMs(at)), lastAtMs, settledUntilMs(state, job, schedule, nowMs));
+  const untilMs = settled === undefined ? settledUntilMs(state, job, schedule, nowMs) : lastSettledMs(settled);
+  const afterMs = Math.max(setAtMs(schedule, nowMs, bulk.baseMs(at)), lastAtMs, untilMs);
   bulk.setDueMs(at, firstDue(withDays(state, schedule), afterMs, bulk.idHash(at), recorded));
 }
 

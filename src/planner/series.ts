@@ -35,6 +35,13 @@ function settledEvents(settled: Uint8Array | undefined): Map<number, EventSpan> 
   return events;
 }
 
+/** The last due time that these items record. With `as_of`, a new schedule can have due times between that and now. */
+export function lastSettledMs(settled: Uint8Array): number {
+  let lastMs = 0;
+  for (const item = new PlanCursor(settled); item.next();) lastMs = Math.max(lastMs, item.atMs, item.toMs);
+  return lastMs;
+}
+
 /** The events that will have a record by the time that a change to the job is applied. */
 export function eventsAtChange(state: State, job: number, settled: Uint8Array | undefined): readonly EventSpan[] {
   return [...recordedEvents(state, job), ...settledEvents(settled).values()];

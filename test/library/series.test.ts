@@ -221,6 +221,15 @@ test("an outage of more events than one turn takes on still catches up the newes
   );
 });
 
+test("with as_of, a moved occurrence counts although the old one was overdue", async () => {
+  await using reminders = await Reminders.start();
+  const job = { job_id: ID, job_type: "remind", payload: "" };
+  const schedule = { rrule: ["DTSTART:20270301T075000"], timezone, as_of: "2027-03-01T07:45:00+01:00" };
+  await reminders.pawl.client.jobs.upsert({ ...job, schedule }, { if_exists: "replace", hold: true });
+  await reminders.set({ ...schedule, rrule: ["DTSTART:20270301T075500"] });
+  assert.deepEqual(reminders.attempts, ["03-01 08:00 for 03-01 07:55"]);
+});
+
 test("after a pause, the misfire policy counts events, and `why` takes an event's time", async () => {
   await using reminders = await Reminders.start();
   const { queues, jobs } = reminders.pawl.client;
