@@ -53,6 +53,7 @@ const required = [
   "sim/sim.",
   "process/small-machine.",
   "python/django.",
+  "example/agenda.",
   ...under("lifecycle", "pairs settings families"),
   ...under("released", "breaks command-line data hold kept names upgrade compat/same-result"),
   "released/older-",

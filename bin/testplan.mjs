@@ -11,7 +11,7 @@ export const budgets = {
   browser: 120,
   manual: 120,
   processes: 320,
-  example: 115,
+  example: 225,
   released: 600,
   bench: 50,
   engines: 500,

@@ -4,6 +4,8 @@ import { existsSync, renameSync, writeFileSync } from "node:fs";
 
 const libraries = ["x86_64-linux-gnu", "aarch64-linux-gnu"].map((kind) => `/usr/lib/${kind}/faketime/libfaketimeMT.so.1`);
 
+export const fakeTimeLibrary = (): string => libraries.find((path) => existsSync(path)) ?? "";
+
 /** Why no clock can be moved here; undefined when it can. */
 export function noFakeClock(): string | undefined {
   return libraries.some((path) => existsSync(path)) ? undefined : "libfaketime is not installed";
@@ -20,7 +22,7 @@ export class FakeClock {
 
   get env(): Readonly<Record<string, string>> {
     return {
-      LD_PRELOAD: libraries.find((path) => existsSync(path)) ?? "",
+      LD_PRELOAD: fakeTimeLibrary(),
       FAKETIME_TIMESTAMP_FILE: this.file, FAKETIME_NO_CACHE: "1", FAKETIME_DONT_FAKE_MONOTONIC: "1",
     };
   }

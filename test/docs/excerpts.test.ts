@@ -1,4 +1,4 @@
-// The TypeScript in docs/node.md is quoted from the example application, which test/example/ compiles and runs.
+// The code on some pages is quoted from the example applications, which test/example/ compiles and runs.
 
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
@@ -7,15 +7,23 @@ import { blocksOf, pageAt, root } from "./pages.ts";
 
 const withoutLayout = (code: string): string => code.replaceAll(/^ +|^\/\/.*\n/gm, "").trim();
 
-test("every excerpt on the Node.js page is in the example application", () => {
-  const sources = globSync("docs/examples/shop/{src,test}/*.ts", { cwd: root }).map((path) => withoutLayout(pageAt(path).text));
-  const excerpts = blocksOf(pageAt("docs/node.md"), "ts").flatMap((block) => block.split("\n\n"));
-  assert.ok(excerpts.length > 20);
-  for (const excerpt of excerpts)
-    assert.ok(
-      sources.some((source) => source.includes(withoutLayout(excerpt))),
-      excerpt,
-    );
+const SHOP = "docs/examples/shop/{src,test}/*.ts";
+
+function assertQuoted(path: string, language: string, files: string, least: number): void {
+  const sources = globSync(files, { cwd: root }).map((file) => withoutLayout(pageAt(file).text));
+  const excerpts = blocksOf(pageAt(path), language).flatMap((block) => block.split("\n\n"));
+  assert.ok(excerpts.length >= least, `only ${excerpts.length} excerpts were found`);
+  assert.deepEqual(
+    excerpts.filter((excerpt) => !sources.some((source) => source.includes(withoutLayout(excerpt)))),
+    [],
+  );
+}
+
+test("every excerpt on the Node.js page is in the example application", () => assertQuoted("docs/node.md", "ts", SHOP, 18));
+
+test("every recipe for reminders and campaigns is in an example application", () => {
+  assertQuoted("docs/reminders.md", "python", "docs/examples/agenda/agenda/*.py", 10);
+  assertQuoted("docs/reminders.md", "ts", SHOP, 1);
 });
 
 test("the excerpt on the page about small machines is in the example gateway", () => {

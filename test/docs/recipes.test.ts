@@ -143,15 +143,6 @@ test("a transaction that is repeated after its commit credits once", async () =>
   assert.deepEqual([commits, balance, own.calls], [2, 1, ["transaction 0", "notify 0"]]);
 });
 
-test("reminders stop when they are told to", async () => {
-  await using own = await play();
-  const job = await own.pawl.enqueue(own.recipes.reminders, order);
-  await own.pawl.advance("5d");
-  await own.pawl.signal(job, "stop");
-  await own.pawl.advance("7d");
-  assert.deepEqual(own.calls, ["remind 24", "remind 96"]);
-});
-
 test("polling ends when the report is ready, or at its deadline", async () => {
   const polls: string[] = [];
   await using own = await play({ isReportReady: (id) => polls.push(id) > 4 && id === "quick" });

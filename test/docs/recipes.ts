@@ -7,7 +7,7 @@ import { blocksOf, pageAt } from "./pages.ts";
 
 type ById = library.JobDefinition<{ id: string }>;
 
-type Names = "order" | "journey" | "purchase" | "expense" | "checkout" | "bonus" | "reminders" | "report" | "chat";
+type Names = "order" | "journey" | "purchase" | "expense" | "checkout" | "bonus" | "report" | "chat";
 
 export type Recipes = Record<Names, ById> & {
   readonly agent: library.JobDefinition<string>;

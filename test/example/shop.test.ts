@@ -31,7 +31,7 @@ import { GiveUp, Retry, type JobContext } from "pawl-jobs";
 import type { TestPawl } from "pawl/testing";
 import { digest, exportOrders, publish, remind, resize, syncContact, welcome } from "./src/jobs.ts";
 declare const pawl: TestPawl, ctx: JobContext, data: { email: string }, images: string[], signal: AbortSignal;
-declare const key: string, id: string, name: string, token: string, ca: string, eventId: string, albumId: string, item: { id: string };
+declare const key: string, id: string, name: string, token: string, ca: string, userId: string, albumId: string, item: { id: string };
 `;
 
 const SHOP = `declare const shop: Record<"charge" | "ship" | "refund", (id: string, key: string) => Promise<void>>;\n`;

@@ -1,58 +1,24 @@
-// Tests the Django application on real PostgreSQL and SQLite. PAWL_TEST_DJANGO is the folder with PostgreSQL's programs and a `python`
-// that has Django 6 and psycopg.
+// Tests the Django application on real PostgreSQL and SQLite.
 
 import assert from "node:assert/strict";
-import { execFile, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { appendFileSync, existsSync } from "node:fs";
+import { appendFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { promisify } from "node:util";
 import { blocksOf, pageAt } from "../docs/pages.ts";
-import { underLoad } from "../support/load.ts";
-import { TOKEN, layOut, root, temporaryFolder, until } from "../support/processes.ts";
-import { requires, rootUser } from "../support/requires.ts";
+import { TOKEN, layOut, temporaryFolder } from "../support/processes.ts";
+import { requires } from "../support/requires.ts";
+import { django, grantsIn, python, run, startPostgres, type Env } from "./django.ts";
 import { packageFolder, pythonEnv } from "./python.ts";
 
-type Env = Readonly<Record<string, string>>;
-
-const programs = process.env["PAWL_TEST_DJANGO"] ?? join(root, "dist.tools", "django", "bin");
-const python = join(programs, "python");
-const django = { name: `Django and PostgreSQL in ${programs}`, isMet: existsSync(python) };
 const project = join(packageFolder, "tests", "django_project");
 const page = pageAt("docs/django.md");
-
-async function run([program = "", ...args]: readonly string[], cwd: string, env: Env = {}): Promise<string> {
-  const options = { cwd, env: { ...pythonEnv, ...env }, timeout: underLoad(180_000) };
-  const { stdout, stderr } = await promisify(execFile)(program, args, options);
-  return stdout + stderr;
-}
-
-/** Returns the settings for Django. The server listens only on a socket in its folder. */
-async function startPostgres(t: TestContext): Promise<object> {
-  // PostgreSQL refuses to run as root. Unlike a real user, this one can still reach a checkout that only root may read.
-  const asUser = rootUser.isMet ? ["unshare", "--map-user=65534", "--map-group=65534"] : [];
-  let stop = async (): Promise<unknown> => undefined;
-  const folder = temporaryFolder(t, () => stop());
-  await run([...asUser, join(programs, "initdb"), "--username=postgres", "--auth=trust", "--encoding=UTF8", "--no-sync", "data"], folder);
-  const [program, ...args] = [...asUser, join(programs, "postgres"), "-D", "data", "-F", "-k", folder, "-h", ""];
-  const server = spawn(program, args, { cwd: folder, stdio: "ignore" });
-  const exited = once(server, "exit");
-  stop = () => {
-    server.kill("SIGQUIT");
-    return exited;
-  };
-  await until("PostgreSQL is up", 20_000, () => spawnSync(join(programs, "pg_isready"), ["-h", folder, "-U", "postgres"]).status === 0);
-  return { ENGINE: "django.db.backends.postgresql", HOST: folder, USER: "postgres", NAME: "postgres" };
-}
 
 /** Returns the environment of an application whose token has the grants that the manual names. */
 async function startPawl(t: TestContext): Promise<Env> {
   const { nodes, client } = await layOut(t, ["a"]);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.ready()));
-  const grants = [...page.text.matchAll(/--grant ([^\s`]+)/g)].map(([, grant = ""]) => grant);
-  const { token } = await client.tokens.add({ name: "shop", grants });
+  const { token } = await client.tokens.add({ name: "shop", grants: grantsIn(page) });
   return { PAWL_SERVER: nodes.map(({ api }) => api).join(), PAWL_TOKEN: token ?? "", ADMIN_TOKEN: TOKEN };
 }
 
@@ -69,26 +35,19 @@ await test("a Django project works on PostgreSQL", async (t) => {
   await t.test("with a real node and workers", () => passes(["test_real"], database, env));
 });
 
-const SERVICES_TEST = `from types import SimpleNamespace
-from . import services
+const NOTIFY_TEST = `from django.core import mail
+from django.test import TestCase
+from pawl.django import jobs
+from pawl.django.testing import test_pawl
+from .tasks import notify
 
-class ServicesTest(TestCase):
-    def test_reminders_and_a_campaign(self):
-        ann, bob = (SimpleNamespace(id=name, email=name, timezone=zone) for name, zone in (("ann", "Asia/Tokyo"), ("bob", "UTC")))
-        rule = ["DTSTART:20270301T120000", "RRULE:FREQ=DAILY"]
-        events = [SimpleNamespace(id=each.id, owner=each, title="Lunch", rrule=rule, timezone=each.timezone) for each in (ann, bob)]
-        with test_pawl(now="2027-02-28T23:00:00Z") as pawl:
-            for event in events:
-                services.event_saved(event)
-            services.start_campaign("Spring", [ann, bob])
-            pawl.advance_to("2027-03-01T02:50:00Z")
-            services.stop_campaign("Spring")
-            services.account_deleted(ann)
-            pawl.advance_to("2027-03-02T11:49:00Z")
-            services.event_deleted(events[1])
-            pawl.advance("7d")
-        sent = [(each.subject, *each.to) for each in mail.outbox]
-        self.assertEqual(sent, [("Spring", "ann"), ("Lunch at 03:00 UTC", "ann"), ("Lunch at 12:00 UTC", "bob")])
+class NotifyTest(TestCase):
+    def test_the_last_edit_wins(self):
+        with test_pawl(now="2027-03-01T00:00:00Z") as pawl:
+            jobs.set(notify, ["ann@example.com", "First"], key=1, in_="10m")
+            jobs.set(notify, ["ann@example.com", "Second"], key=1, in_="10m")
+            pawl.advance("10m")
+        self.assertEqual([each.subject for each in mail.outbox], ["Second"])
 `;
 
 await test("the examples of the Django page work in a new project", async (t) => {
@@ -101,8 +60,8 @@ await test("the examples of the Django page work in a new project", async (t) =>
     const path = text.slice(2, text.indexOf("\n"));
     appendFileSync(join(folder, path === "settings.py" ? "mysite" : "", path), text);
   }
-  appendFileSync(join(folder, "shop", "tests.py"), SERVICES_TEST);
-  assert.match(await run([python, "manage.py", "test"], folder), /Ran 2 tests in .*\n\nOK\n/);
+  appendFileSync(join(folder, "shop", "tests.py"), NOTIFY_TEST);
+  assert.match(await run([python, "manage.py", "test"], folder), /Ran 1 test in .*\n\nOK\n/);
 });
 
 await test("a Django project works on SQLite", async (t) => {

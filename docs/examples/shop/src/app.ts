@@ -10,6 +10,7 @@ import { order, renew } from "./orders.ts";
 
 type WithId = { Params: { id: string } };
 const User = z.object({ userId: z.string(), email: z.email() });
+const Series = User.extend({ title: z.string(), rrule: z.array(z.string()), timezone: z.string() });
 
 export async function buildApp(pawl: PawlConnection) {
   const app = Fastify();
@@ -36,6 +37,11 @@ export async function buildApp(pawl: PawlConnection) {
   app.put<WithId>("/events/:id", async ({ body, params: { id: eventId } }) => {
     const { userId, email, title, start } = User.extend({ title: z.string(), start: z.coerce.date() }).parse(body);
     await pawl.set(remind, { email, title }, { key: eventId, at: start, labels: { user: userId } });
+  });
+
+  app.put<WithId>("/events/:id/series", async ({ body, params: { id: eventId } }) => {
+    const { userId, email, title, rrule, timezone } = Series.parse(body);
+    await pawl.set(remind, { email, title }, { key: eventId, rrule, timezone, before: "10m", expires: "10m", labels: { user: userId } });
   });
 
   app.delete<WithId>("/events/:id", async ({ params: { id: eventId } }) => {

@@ -47,6 +47,15 @@ test("a reminder moves with its event, and is cancelled with it", async () => {
   expect(sendEmail).toHaveBeenCalledExactlyOnceWith(email, "Dinner");
 });
 
+test("a recurring event's reminders keep their local time", async () => {
+  await using pawl = await testPawl({ jobs, now });
+  const app = await buildApp(pawl);
+  const rrule = ["DTSTART:20270327T120000", "RRULE:FREQ=DAILY;COUNT=2"];
+  await app.inject().put("/events/1/series").body({ userId, email, title: "Lunch", rrule, timezone: "Europe/Berlin" });
+  await pawl.advance("7d");
+  expect((await pawl.runs()).map((run) => run.start_time)).toEqual(["2027-03-27T10:50:00.000Z", "2027-03-28T09:50:00.000Z"]);
+});
+
 test("a document is indexed once a minute while it is edited, and once afterwards", async () => {
   await using pawl = await testPawl({ jobs });
   const app = await buildApp(pawl);

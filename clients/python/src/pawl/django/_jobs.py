@@ -73,7 +73,8 @@ class DjangoPawl(Pawl):
         """Raises ValidationError if Pawl would refuse a `set` with these fields of a schedule. While Pawl is unreachable, they pass."""
         check_names(schedule, ("at", *SCHEDULE_OPTIONS))
         try:
-            self._try_job({"job_type": "validation", "namespace": self._own_namespace(), **time_fields({**schedule, "key": 0}, self._now())})
+            when = time_fields({**schedule, "key": 0}, self._now())
+            self._try_job({"job_type": "validation", "namespace": self._own_namespace(), **when})
         except PawlError as error:
             if error.code not in CALLERS_FAULT or error._is_gateways:
                 return log.warning("can't validate a schedule, so it passes: %s", error)

@@ -1,0 +1,8 @@
+from django.apps import AppConfig
+
+
+class AgendaConfig(AppConfig):
+    name = "agenda"
+
+    def ready(self):
+        from . import signals  # noqa: F401
