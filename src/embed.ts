@@ -16,7 +16,7 @@ import { holdText } from "./jobs/health/upgrades.ts";
 import { serviceLimits } from "./limits/services.ts";
 import { startNode, type RunningNode } from "./node.ts";
 import { realSystem } from "./system.ts";
-import { startRestarting } from "./threads/restarting-node.ts";
+import { startRestarting } from "./threads/restarts.ts";
 import type { Handler } from "./worker/plugin.ts";
 
 export type EmbedOptions = {

@@ -13,5 +13,5 @@ export { definePlugin } from "./worker/plugin.ts";
 export type { Handler, HandlerContext, HandlerNews, Plugin } from "./worker/plugin.ts";
 export { GiveUp, Retry, StepError } from "./handler/errors.ts";
 export type { RetryOptions } from "./handler/errors.ts";
-export type { StepContext, StepFunctions } from "./handler/step-types.ts";
-export type { FollowedRun } from "./handler/upstream.ts";
+export type { StepContext, StepFunctions } from "./handler/workflow-types.ts";
+export type { FollowedRun } from "./handler/context.ts";

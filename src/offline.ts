@@ -15,7 +15,7 @@ import { mend } from "./cluster/recovery/mend.ts";
 import { beginBlank } from "./cluster/recovery/offlineblank.ts";
 import { clearRestore, inspectBackup, restoreBackup } from "./cluster/recovery/offlinerestore.ts";
 import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
-import { discardRebuilt, rebuild, rebuiltIn, swapRebuilt } from "./storage/copies/rebuild.ts";
+import { discardRebuilt, rebuild, rebuiltIn, swapRebuilt } from "./storage/copies/salvage.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
 import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";

@@ -35,7 +35,7 @@ import { withKnownSecrets } from "./routes/secrets.ts";
 import type { CreateMode } from "../jobs/bulk.ts";
 import { fixedTimes, modeOf, type FixedTimes, submitBatch } from "./job-input/if-exists.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
-import { BatchStream } from "./responses/batch-stream.ts";
+import { BatchStream } from "./responses/list-json.ts";
 import { mayReplace } from "../jobs/bulk.ts";
 import { toNodeTime, type ToNodeTime } from "./job-input/caller-clock.ts";
 import { reasonField } from "../protocol/error-reasons.ts";

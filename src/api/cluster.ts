@@ -20,11 +20,10 @@ import Type from "typebox";
 import type { Connections } from "../net/connections.ts";
 import { connectionMetrics } from "./http/client-connections.ts";
 import { clusterHealthRoutes } from "./routes/health.ts";
-import { backupQuery, bodyRoutes, presentSpan } from "./routes/bodies.ts";
+import { backupQuery, bodyRoutes, presentSpan, spaceRoutes } from "./routes/bodies.ts";
 import type { ForcedRemovals, RemovalLoss } from "./routes/forced-removal.ts";
 import type { RemovalDrains } from "./routes/removal-drain.ts";
 import { parseDuration } from "../base/time.ts";
-import { spaceRoutes } from "./routes/space.ts";
 import { limits } from "../limits.ts";
 
 const BACKUP_TYPE = "application/octet-stream";

@@ -18,14 +18,13 @@ import { isEncoding } from "../worker/output/encoding.ts";
 import { changedNeeds, containerNeeds } from "./job-input/container-resources.ts";
 import { afterOf, alertOf, checkUnchanged } from "./job-input/dependencies.ts";
 import type { WholeChange } from "./job-input/merge-patch.ts";
-import { checkFuture, scheduleSpecOf } from "./job-input/schedule.ts";
+import { checkFuture, scheduleSpecOf, withoutPhrase } from "./job-input/schedule.ts";
 import { changedPlacement, templatePlacement } from "./job-input/template-placement.ts";
 import type { AlertBody, DependsOnBody, NewJobBody, ScheduleBody } from "./schemas.ts";
 import { checkInputs } from "./job-input/inputs.ts";
 import { bootSpecOf, everyNodeOf } from "./job-input/every-node.ts";
 import { checkKeyRate } from "./job-input/key-rate.ts";
 import { checkQueueOwner } from "./job-input/queue-owner.ts";
-import { withoutPhrase } from "./job-input/phrases.ts";
 import { InputError } from "./problem.ts";
 import { refuseKeep, showKeep } from "./job-input/keep.ts";
 

@@ -19,13 +19,11 @@ import type { Mergeable } from "./job-input/merge-patch.ts";
 import type { ScheduleBody } from "./schemas.ts";
 import { changedWhenSaved } from "../migrations/resaved.ts";
 import { scheduleInWords } from "../schedule/words.ts";
-import { presentCurrentStep, presentDetails } from "./responses/details-json.ts";
+import { presentCurrentStep, presentDetails, presentRelatives, presentStepLog, presentWait } from "./responses/run-json.ts";
 import { presentTimes } from "./job-input/schedule.ts";
-import { presentRelatives } from "./responses/relatives-json.ts";
 import { newsForm } from "../worker/alerts/message.ts";
 import type { SkipView } from "../jobs/onerun.ts";
 import { presentEveryNode } from "./job-input/every-node.ts";
-import { presentStepLog, presentWait } from "./responses/step-json.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -4,7 +4,7 @@ import { PawlError, assert } from "../base/errors.ts";
 import { parseInstant } from "../base/time.ts";
 import type { Answer, Answered, ChangeOrigin, Consistency, Query } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
-import { withPlainCursor, withSealedCursor } from "./access/sealed-cursors.ts";
+import { withPlainCursor, withSealedCursor } from "./access/sealing.ts";
 import type { Backend } from "./backend.ts";
 
 export type AnswerOf<Kind extends Answer["kind"]> = Extract<Answer, { readonly kind: Kind }>;

@@ -1,7 +1,7 @@
 // Converts a request's caller and Idempotency-Key to the form that is stored in the log.
 
 import { hash } from "node:crypto";
-import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
+import { parseOutboxReceipt } from "../base/derived-ids.ts";
 import type { Actor, KeyUse } from "../jobs/command.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 

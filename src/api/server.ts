@@ -69,8 +69,7 @@ import { RemovalDrains } from "./routes/removal-drain.ts";
 import { STREAM_PATH } from "../protocol/stream.ts";
 import { admission } from "./admission.ts";
 import { serveUpgrades } from "./http/upgrades.ts";
-import type { StreamParts } from "./stream/requests.ts";
-import { streamRoute, LibraryStreams } from "./stream/sockets.ts";
+import { LibraryStreams, streamRoute, type StreamParts } from "./stream/sockets.ts";
 
 export type ApiOptions = {
   readonly backend: Backend;

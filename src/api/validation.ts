@@ -4,10 +4,9 @@ import { Compile } from "typebox/compile";
 import { Value } from "typebox/value";
 import type { Static, TSchema } from "typebox";
 import { PawlError } from "../base/errors.ts";
-import { mismatches } from "./http/schema-errors.ts";
+import { mismatches, respelled } from "./http/schema-errors.ts";
 import { InputError } from "./problem.ts";
 import { laterFields, otherWays } from "./schemas.ts";
-import { respelled } from "./http/coercion.ts";
 import { memoized } from "../base/kept.ts";
 
 export type Validator = (value: unknown) => { value: unknown } | { error: PawlError };

@@ -32,7 +32,7 @@ export const serviceBodies = {
   /** Disables mentions, so the text can't ping anyone. */
   discord: () => ({ content: "{{text}}", allowed_mentions: { parse: [] } }),
 
-  /** `key` is an Events API v2 integration key. The sender sets the action and dedup key (worker/alerts/pagerduty.ts). */
+  /** `key` is an Events API v2 integration key. The sender sets the action and dedup key (worker/alerts/webhook.ts). */
   pagerduty: (key: unknown) => ({
     routing_key: key,
     event_action: "trigger",

@@ -1,5 +1,7 @@
 // Units of time, and durations as people type and read them. Shared by the CLI, the API and the dashboard.
 
+import { PawlError } from "./errors.ts";
+
 export const SECOND_MS = 1000;
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;
@@ -55,4 +57,21 @@ function partsOf(ms: number): string[] {
     left -= count * size;
     return count === 0 ? [] : [`${count} ${unit}`];
   });
+}
+
+// Parses a duration that a program passes as an option. Unlike time.ts, this file imports no third-party packages, so the job library can
+// use it.
+
+const ISO = /^P(?:[\d.]+W)?(?:[\d.]+D)?(?:T(?:[\d.]+H)?(?:[\d.]+M)?(?:[\d.,]+S)?)?$/i;
+
+/** Accepts a number of milliseconds, or a string such as "1h30m" or "PT90M". */
+export function durationMsOf(value: number | string, field: string): number {
+  const ms = typeof value === "string" ? textMs(value.trim()) : value;
+  if (typeof ms === "number" && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.ceil(ms);
+  const got = typeof value === "string" ? JSON.stringify(value) : String(value);
+  throw new PawlError("invalid", `${field}: expected a duration like "10s" or "1h30m", or milliseconds from 0, got ${got}`, { field });
+}
+
+function textMs(text: string): number | undefined {
+  return typedDurationMs(ISO.test(text) ? text.toLowerCase().replaceAll(/[pt]/g, "").replace(",", ".") : text);
 }

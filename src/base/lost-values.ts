@@ -95,3 +95,14 @@ function withoutGetters(names: readonly string[], what: string, fields: object):
 function lostError(what: string, kind: string): TypeError {
   return new TypeError(`${what} lost data: JSON can't hold ${kind}; copy what you need into plain data`);
 }
+
+// Describes the getters that JSON drops of a class's instance.
+
+const NAMED_MAX = 3;
+
+export function lostGetters(value: unknown): string | undefined {
+  const names = gettersOf(value);
+  if (names.length === 0) return undefined;
+  const listed = names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "");
+  return `JSON drops the getters of the class ${(value as object).constructor?.name} (${listed}); copy what you need into a plain object`;
+}

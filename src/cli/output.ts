@@ -6,8 +6,7 @@
 
 import { styleText } from "node:util";
 import type { System } from "../system.ts";
-import { fittedLines } from "./format/fit-table.ts";
-import { GAP, widthOf } from "./format/table-layout.ts";
+import { fittedLines, GAP, widthOf } from "./format/fit-table.ts";
 import { ownTime, timesFor } from "./format/timestamps.ts";
 import type { ShowTime } from "./format/timestamps.ts";
 import { CONTROL, named, plainText } from "../base/plain-text.ts";

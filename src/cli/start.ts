@@ -19,7 +19,7 @@ import { exposures, makePrivate, secretFilesOf } from "../config/exposure.ts";
 import { allKeys } from "../config/keys.ts";
 import { flagOf, variableOf } from "../config/place.ts";
 import { certificateTerm } from "../net/certificatecheck.ts";
-import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
+import { unusedCertificateWarning } from "../net/certificatefolder.ts";
 import { exitCodes, nodeExitCodeOf } from "./exitcodes.ts";
 import type { ExitCode } from "./exitcodes.ts";
 import type { Context } from "./context.ts";

@@ -1,7 +1,16 @@
 // Client calls for `pawl apply`. They list the items that are managed under a given name, plan changes to those items, and carry out the
 // plan in steps.
 
-import type { AppliedName, ApplyCommit, ApplyItem, ApplyStepItem, ItemError, PlanResult } from "../protocol/apply.ts";
+import type {
+  AppliedName,
+  ApplyCommit,
+  ApplyItem,
+  ApplyStepItem,
+  ItemError,
+  PlanResult,
+  ScheduleSetBody,
+  ScheduleSetResult,
+} from "../protocol/apply.ts";
 import type { ClientCall } from "./caller.ts";
 
 export type ApplyCalls = {
@@ -27,4 +36,15 @@ export function applyCalls(json: <T>(call: ClientCall) => Promise<T>): ApplyCall
       return (await json<{ failed: { at: number; error: ItemError }[] }>(call)).failed;
     },
   };
+}
+
+// The client call for the sets of schedules that `setSchedules` declares.
+
+type ScheduleSetCalls = {
+  /** Makes a named set of recurring jobs equal to `jobs`, unless the set has a higher `version`. */
+  set(body: ScheduleSetBody): Promise<ScheduleSetResult>;
+};
+
+export function scheduleSetCalls(json: <T>(call: ClientCall) => Promise<T>): ScheduleSetCalls {
+  return { set: (body) => json({ method: "POST", path: "/api/v1/schedule-sets", body, change: true, repeatable: true }) };
 }

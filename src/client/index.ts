@@ -22,7 +22,7 @@ export type { Backfill, BulkAction, JobSelection, NewOperation, Operation } from
 export type { JobDiff, JobRevision, JobRevisions, RevisionChange } from "../protocol/revisions.ts";
 export type { StaleAnswer, StaleReads } from "./stale-reads.ts";
 export { expireOverdue, freeSpace, spaceUse } from "./space.ts";
-export type { ExpiredDays, FreedSpace, SpaceUse } from "../protocol/space.ts";
+export type { ExpiredDays, FreedSpace, SpaceUse } from "../protocol/bodies.ts";
 export type { ExecutionCounts, JobCounts, OperationPreview, Suggestions } from "./surveys.ts";
 export { TransportError } from "./transport.ts";
 export type { Transport, TransportRequest, TransportResponse } from "./transport.ts";

@@ -1,6 +1,6 @@
 // Client calls for OIDC login and for mapping groups to grants.
 
-import type * as schemas from "../protocol/oidc.ts";
+import type * as schemas from "../protocol/access.ts";
 import type { ClientCall } from "./caller.ts";
 import type { ChangeOptions } from "./types.ts";
 import type { Override, Shape } from "../protocol/derive.ts";

@@ -1,7 +1,7 @@
 // Remembers, for one call, which servers have asked it to wait with a Retry-After header.
 
 import { SECOND_MS } from "../base/duration.ts";
-import { retryAfterMs } from "../base/retry-after.ts";
+import { retryAfterMs } from "../base/backoff.ts";
 import type { System } from "../system.ts";
 import { GatewayError } from "./failure.ts";
 import type { TransportResponse } from "./transport.ts";

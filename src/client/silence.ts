@@ -5,9 +5,9 @@
 import { CALL_HEADER, COPIES_HEADER } from "../base/call-copies.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System, Timer } from "../system.ts";
-import { LeaderSearch } from "./leader-search.ts";
 import type { Renewal } from "./renewable.ts";
 import type { Transport, TransportResponse } from "./transport.ts";
+import { LEADER_HEADER } from "../protocol/stream.ts";
 
 const { tickMs, overdueMs, checkMs, checksMin, checksMax, avoidMs, copiesMax, copyEarnedMs } = silenceLimits;
 
@@ -241,5 +241,53 @@ export class SilenceWatch {
     this.renew(true);
     for (const request of this.watched) if (request.server === server) request.alternative = alternative;
     this.leaveSilent();
+  }
+}
+
+// Finds out which of the given addresses leads, because a follower adds two hops to every change. It never learns another address.
+
+type SearchOptions = {
+  readonly servers: readonly string[];
+  readonly token: string;
+  readonly transport: Transport;
+  readonly system: System;
+};
+
+class LeaderSearch {
+  /** A new object for each find, so that a caller moves only once, and can leave that address like any other. */
+  found: { readonly server: string } | undefined;
+  private readonly options: SearchOptions;
+  private readonly path: string;
+  private followerResponses = 0;
+  private searchedAtMs = Number.NEGATIVE_INFINITY;
+
+  /** Every member answers a GET of `path` by itself. */
+  constructor(options: SearchOptions, path: string) {
+    this.options = options;
+    this.path = path;
+  }
+
+  /** Only a follower's response names the leader. */
+  heard(server: string, response: TransportResponse): void {
+    const leader = response.header(LEADER_HEADER);
+    if (leader === undefined || ++this.followerResponses < silenceLimits.followerResponsesMax) return;
+    const nowMs = this.options.system.monotonicMs();
+    if (nowMs - this.searchedAtMs < silenceLimits.leaderSearchEveryMs) return;
+    [this.followerResponses, this.searchedAtMs] = [0, nowMs];
+    for (const other of this.options.servers) if (other !== server) this.ask(other, leader).catch(() => undefined);
+  }
+
+  private async ask(server: string, leader: string): Promise<void> {
+    const { transport, token, system } = this.options;
+    const stop = new AbortController();
+    const timer = system.after(silenceLimits.checkMs, () => stop.abort());
+    try {
+      const headers = { authorization: `Bearer ${token}` };
+      const response = await transport.send({ server, method: "GET", path: this.path, headers, signal: stop.signal, isCheck: true });
+      for await (const _ of response.body) stop.signal.throwIfAborted();
+      if (response.header("pawl-node") === leader) this.found = { server };
+    } finally {
+      timer.cancel();
+    }
   }
 }

@@ -1,6 +1,6 @@
 // Client calls that free disk space. They aren't methods, because a new one would break programs that implement the type `Client`.
 
-import type { ExpiredDays, FreedSpace, SpaceUse } from "../protocol/space.ts";
+import type { ExpiredDays, FreedSpace, SpaceUse } from "../protocol/bodies.ts";
 import type { Client } from "./client.ts";
 
 const PATH = "/api/v1/cluster/space";

@@ -13,10 +13,9 @@ import { limits } from "../limits.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import type { System } from "../system.ts";
 import { type CallingWorker, type CallMessage, type CallReply, type CallVerdict, type TakeCall } from "../worker/remote/calls.ts";
-import { Assignments, type CallClocks } from "./assignments.ts";
+import { Assignments, cover, endsWithStep, hasWrites, noteLaterCall, stepVerdicts, type CallClocks, type OpenCall } from "./assignments.ts";
 import { scopeRefusal } from "../dispatch/attaching.ts";
 import type { Answering } from "./leading/proposals.ts";
-import { cover, endsWithStep, hasWrites, noteLaterCall, stepVerdicts, type OpenCall } from "./open-calls.ts";
 import { splitResults } from "../jobs/items.ts";
 
 export type CallingHost = { readonly system: Pick<System, "monotonicMs" | "wallMs">; readonly reply: (reply: CallReply) => void };

@@ -16,7 +16,7 @@ import type { Timings } from "./figures/timings.ts";
 import type { PeerTransport } from "./transport.ts";
 import type { Voter } from "./voter.ts";
 import type { MainThreadProbe } from "./health/own-symptoms.ts";
-import type { LogAge } from "./upkeep/log-age.ts";
+import type { LogAge } from "./upkeep/log-retention.ts";
 
 export type ReplicaParts = {
   readonly id: string;

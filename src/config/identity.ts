@@ -10,7 +10,7 @@
 
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { checkedJson, soundJson } from "../base/checked-json.ts";
+import { checkedJson, soundJson } from "../base/one-bit.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { syncDir, writeDurably } from "./durable.ts";
 

@@ -3,8 +3,7 @@
 
 import { limits } from "../limits.ts";
 import { withFittingCodes } from "./codes.ts";
-import type { policyRows, propertyRows } from "./fields.ts";
-import type { Changeable, Values } from "./row.ts";
+import type { Changeable, policyRows, propertyRows, Values } from "./fields.ts";
 import { isOmitted, policyFields, propertyFields } from "./table.ts";
 import type { FieldValues } from "./table.ts";
 import { withFittingWait } from "./targets.ts";

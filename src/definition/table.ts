@@ -1,7 +1,15 @@
 // Turns the field definitions in fields.ts into lists, and fills in their defaults. The dashboard imports this file too.
 
-import { policyRows, propertyRows } from "./fields.ts";
-import type { Changeable, FieldRow, Inputs, FieldKind, FieldRows, Shown } from "./row.ts";
+import {
+  policyRows,
+  propertyRows,
+  type Changeable,
+  type FieldKind,
+  type FieldRow,
+  type FieldRows,
+  type Inputs,
+  type Shown,
+} from "./fields.ts";
 
 type AllRows = typeof policyRows & typeof propertyRows;
 export type NewFields = Inputs<AllRows>;

@@ -1,7 +1,7 @@
 // The context that every host gives to a handler. The job library imports this file, so it must load without Node.js.
 
-import type { StepFunctions } from "./step-types.ts";
-import type { FollowedRun } from "./upstream.ts";
+import type { StepFunctions } from "./workflow-types.ts";
+import type { UpstreamRun } from "../jobs/about.ts";
 
 /** Lines that a handler writes; they are kept as the attempt's output, each with its level. */
 export type HandlerLogger = { info(message: string): void; warn(message: string): void; error(message: string): void };
@@ -84,4 +84,30 @@ export function withLastAttemptOf<Context extends object>(
 ): Context & { readonly isLastAttempt: boolean } {
   (context as Record<symbol, unknown>)[IS_LAST_ATTEMPT] = source[IS_LAST_ATTEMPT];
   return Object.defineProperty(context, "isLastAttempt", lastAttempt) as Context & { readonly isLastAttempt: boolean };
+}
+
+// The upstream runs that an execution depends on, as its handler sees them.
+
+/** An upstream execution that the current one depends on. */
+export type FollowedRun = {
+  readonly jobId: string;
+  /** Absent when the upstream run's record has aged out of the history. */
+  readonly executionId?: string | undefined;
+  readonly status: string;
+  /** What the upstream run returned, if its job has `keep_result`. Reading this property throws if the result was omitted. */
+  readonly result?: unknown;
+  /** Why the result is unavailable even though the run returned one, for example because it exceeded 256 KiB. */
+  readonly resultOmitted?: string | undefined;
+  /** Why the upstream run didn't complete. */
+  readonly error?: string | undefined;
+};
+
+export function followedRun({ jobId, executionId, status, result, resultOmitted, error }: UpstreamRun): FollowedRun {
+  const run = { jobId, ...(executionId !== undefined && { executionId }), status, ...(error !== undefined && { error }) };
+  if (resultOmitted === undefined) return result === undefined ? run : { ...run, result: JSON.parse(result) as unknown };
+  const get = (): never => {
+    throw new Error(`the result of ${jobId} was omitted: ${resultOmitted}. To go on without it, check resultOmitted first`);
+  };
+  // The property isn't enumerable, so logging or copying the run doesn't read it.
+  return Object.defineProperty({ ...run, resultOmitted }, "result", { get, configurable: true });
 }

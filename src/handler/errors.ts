@@ -1,8 +1,9 @@
 // The errors that handlers throw and catch. The job library exports them too, so this file must load without Node.js.
 
 import { shareAcrossCopies } from "../base/brands.ts";
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { portableSystem } from "../system/portable.ts";
+import { UNREADABLE } from "../base/notstarted.ts";
 
 /** Options for `new Retry()`. */
 export type RetryOptions = {
@@ -91,5 +92,18 @@ function headerMsOf(text: string): number {
     return text.endsWith(" GMT") ? waitMsOf(new Date(text)) : durationMsOf(text, "after");
   } catch {
     return 0;
+  }
+}
+
+// How a worker says that it can't read a payload. The job library throws this too, so this file must load without Node.js.
+
+export const IS_UNREADABLE = Symbol.for("pawl.unreadable");
+
+/** Hands back an attempt whose handler never began. `problem` starts with the field, like "payload.to: expected a string". */
+export class UnreadablePayload extends Error {
+  readonly [IS_UNREADABLE] = true;
+
+  constructor(problem: string) {
+    super(UNREADABLE + problem.replace(/^payload/, ""));
   }
 }

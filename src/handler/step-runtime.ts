@@ -4,7 +4,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { nextTick as currentNextTick } from "node:process";
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { markingLosses, parseMarked } from "../base/lost-values.ts";
 import { orElse } from "../base/values.ts";
 import {
@@ -17,12 +17,12 @@ import {
   type StoredStep,
 } from "../definition/steps.ts";
 import { limits } from "../limits.ts";
-import { CurrentStep } from "./current-step.ts";
 import { GiveUp } from "./errors.ts";
-import type { OutputSink, RunOutcome, StepHost } from "./host.ts";
+import type { OutputSink, RunningStep, RunOutcome, StepDisplay, StepHost } from "./host.ts";
 import { stepErrorOf } from "./step-errors.ts";
 import { thrownText } from "./thrown.ts";
 import type { HeardStop } from "./stops.ts";
+import type { Timer } from "../system.ts";
 
 export type Unfinished = Extract<RunOutcome, { ok: false }>;
 export type HandlerEnd = { readonly value: unknown } | { readonly error: unknown };
@@ -260,4 +260,45 @@ export function wakeOf(until: unknown, field = "until"): Pick<Snooze, "forMs" | 
   const forMs = durationMsOf(typeof until === "number" ? Math.max(0, until) : (until as string), field);
   if (forMs > limits.sleepMaxMs) throw new RangeError("must end within a year");
   return { forMs };
+}
+
+// Tells the host which step an attempt is in: the oldest in flight, once it has taken a while. All steps of an attempt share one timer, and
+// a quick step causes no report.
+
+class CurrentStep {
+  private readonly display: StepDisplay;
+  /** Oldest first. */
+  private readonly running = new Set<RunningStep>();
+  private shown: RunningStep | undefined;
+  private timer: Timer | undefined;
+
+  constructor(display: StepDisplay) {
+    this.display = display;
+  }
+
+  begin(name: string): RunningStep {
+    const step = { name, sinceMs: this.display.system.monotonicMs() };
+    this.running.add(step);
+    if (this.timer === undefined && this.shown === undefined) this.update();
+    return step;
+  }
+
+  end(step: RunningStep | undefined): void {
+    if (step !== undefined && this.running.delete(step) && step === this.shown) this.update();
+  }
+
+  /** The cluster forgets the step when its attempt ends. */
+  close(): void {
+    this.timer?.cancel();
+    this.running.clear();
+  }
+
+  private update(): void {
+    const { system, show } = this.display;
+    const [oldest] = this.running;
+    const waitMs = oldest === undefined ? 0 : oldest.sinceMs + limits.stepShownAfterMs - system.monotonicMs();
+    this.timer = waitMs > 0 ? system.after(Math.ceil(waitMs), () => this.update()) : undefined;
+    const slow = waitMs > 0 ? undefined : oldest;
+    if (slow !== this.shown) show((this.shown = slow));
+  }
 }

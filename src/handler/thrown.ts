@@ -4,8 +4,7 @@ import { inspect, types } from "node:util";
 import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";
-import { IS_FINAL, IS_UNCOUNTED, WAIT_MS } from "./errors.ts";
-import { IS_UNREADABLE } from "./unreadable.ts";
+import { IS_FINAL, IS_UNCOUNTED, IS_UNREADABLE, WAIT_MS } from "./errors.ts";
 
 export const DELAY_CUT = "Retry waits at most an hour, whatever maxDelay is; to wait longer, pass `count: false`";
 

@@ -1,8 +1,7 @@
 // Serializes results, checkpoints and progress as size-limited JSON. If a result can't be stored, the run succeeds with a warning.
 
 import { PawlError } from "../base/errors.ts";
-import { lostGetters } from "../base/lost-getters.ts";
-import { lostKind, markingLosses } from "../base/lost-values.ts";
+import { lostGetters, lostKind, markingLosses } from "../base/lost-values.ts";
 import { orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import type { OutputSink, RunOutcome } from "./host.ts";

@@ -1,7 +1,7 @@
 // What one attempt knows of its run's step log, and how it learns more (H39). It sends the attempt's writes, takes in the outcomes that
 // come back, polls for those of open waits, and keeps the attempt's deadline ahead of its steps. workflow-steps.ts adds the calls.
 
-import { stepLabel, type FinishedStep, type LastAttempt } from "../definition/steps.ts";
+import { stepLabel, type FinishedStep, type LastAttempt, type Snooze, type StepRecord } from "../definition/steps.ts";
 import {
   PROMOTION,
   waitLabel,
@@ -9,15 +9,14 @@ import {
   type WaitRequest,
   type WorkflowAtStart,
   type WorkflowNews,
+  type WorkflowSync,
 } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
-import type { StepHost } from "./host.ts";
-import { StepRuntime, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
+import type { StepHost, StoreVerdict } from "./host.ts";
+import { promisesSettled, StepRuntime, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { CallHistory, isWorkLabel } from "./call-history.ts";
-import { HeldCalls } from "./held-calls.ts";
-import { PlainLog } from "./plain-log.ts";
 
 /** `dueAtMs` is on the worker's monotonic clock. */
 export type KnownWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number };
@@ -218,5 +217,104 @@ export abstract class WorkflowLink extends StepRuntime {
     this.idling?.cancel();
     this.idling = undefined;
     this.hasIdled = false;
+  }
+}
+
+// Decides which calls of a workflow have to wait before they begin (H39g, H39h). It knows nothing of the cluster or the clock.
+// - A reaction is a step or child that the handler calls because it got a failure. It waits for the run's other work.
+// - After an error outside a step, every call waits until the handler has asked for all earlier work again.
+
+type HeldCall = { readonly begin: () => void; readonly isReaction: boolean };
+
+class HeldCalls {
+  /** The earlier work that the handler has yet to ask for. Undefined until the run is known to be a workflow. */
+  unasked: Set<string> | undefined;
+  private readonly held = new Map<string, HeldCall>();
+  /** The waits that were called in reaction. What follows one is a reaction too. */
+  private readonly pauses = new Set<string>();
+  private isReacting = false;
+  private isUnanswered = false;
+  private turn = 0;
+
+  get size(): number {
+    return this.held.size;
+  }
+
+  has(label: string): boolean {
+    return this.held.has(label);
+  }
+
+  clear(): void {
+    this.held.clear();
+  }
+
+  /** Outcomes arrive one at a time, so whatever is called before the next one follows from this one. */
+  noteOutcome(label: string): void {
+    const turn = ++this.turn;
+    this.isReacting = this.pauses.has(label);
+    // A `catch` may do other things before its first call.
+    if (this.isUnanswered) void promisesSettled().then(() => (this.isReacting ||= this.isUnanswered && turn === this.turn));
+  }
+
+  noteFailure(): void {
+    this.isReacting = this.isUnanswered = true;
+  }
+
+  /** Without `begin`, the call has its outcome. With `hasBegun`, an earlier attempt has let it go. */
+  add(label: string, begin: (() => void) | undefined, hasBegun: boolean): void {
+    const isWork = isWorkLabel(label);
+    if (this.isReacting && !isWork) this.pauses.add(label);
+    if (this.isReacting) this.isUnanswered = false;
+    this.unasked?.delete(label);
+    const isReaction = this.isReacting && isWork && !hasBegun;
+    if (begin !== undefined) this.held.set(label, { begin, isReaction });
+    this.release(false);
+  }
+
+  /** Begins the calls that are free to, in their order. */
+  release(withReactions: boolean): void {
+    if (this.unasked?.size !== 0) return;
+    for (const [label, { begin, isReaction }] of this.held) {
+      if (isReaction && !withReactions) continue;
+      this.held.delete(label);
+      begin();
+    }
+  }
+}
+
+// Stands in for a cluster that can't make a job's run a workflow, because its state version is below 8. It stores the steps with the
+// protocol of plain steps (H30), and answers as a workflow's cluster would. That protocol has no open waits. So each try of a step takes an
+// attempt, a sleep begins when its attempt ends, and the job's timeout applies to the attempt.
+
+export class PlainLog {
+  /** Whether a try is the last depends on its attempt, and not on this policy. */
+  static readonly workflow: WorkflowAtStart = {
+    retry: { maxAttempts: limits.snoozesMax, backoff: "fixed", initialMs: 0, maxMs: 0, multiplier: 1, jitter: 0 },
+    timeoutMs: limits.timeoutMaxMs,
+    waits: [],
+  };
+
+  /** By name. */
+  readonly sleeps = new Map<string, Snooze>();
+  /** What the steps that need another try have thrown, by label. */
+  readonly errors = new Map<string, unknown>();
+  /** A resume replays the stored failures of such a log. So one is stored only once the handler goes on from it. */
+  readonly failures: StepRecord[] = [];
+  private readonly host: StepHost;
+  private readonly outcomes: WorkflowNews["outcomes"][number][] = [];
+
+  constructor(host: StepHost) {
+    this.host = host;
+  }
+
+  async store(record: StepRecord | undefined, sync?: WorkflowSync): Promise<StoreVerdict> {
+    if (sync === undefined) return this.host.store(record);
+    if (record?.kind === "sleep") this.sleeps.set(record.name, { name: record.name, forMs: record.forMs, untilMs: record.untilMs });
+    if (record?.kind !== "step" && record?.kind !== "failure") return undefined;
+    const plain = { ...record, after: undefined };
+    const refusal = record.kind === "failure" ? void this.failures.push(plain) : await this.host.store(plain);
+    if (refusal !== undefined) return refusal;
+    const from = this.host.atStart?.stored.length ?? 0;
+    return { from, count: from + this.outcomes.push({ name: record.name, kind: record.kind }), outcomes: [...this.outcomes] };
   }
 }

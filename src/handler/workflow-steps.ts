@@ -8,18 +8,15 @@ import { stepLabel, type StoredStep } from "../definition/steps.ts";
 import { waitLabel, type CallOutcome, type SignalOutcome, type StoppedCall, type WaitRequest } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
-import { CallPromise } from "./call-promise.ts";
+import { CallPromise, listed } from "./call-history.ts";
 import { errorJson } from "./step-errors.ts";
-import { afterFailure, knownOptions, policyOf, type StepPolicy } from "./step-policy.ts";
+import { afterFailure, knownOptions, policyOf, StepTry, type StepPolicy } from "./step-try.ts";
 import { ignore, wakeOf, type HandlerEnd, type NumberedStep } from "./step-runtime.ts";
-import { StepTry } from "./step-try.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
-import { listed } from "./call-history.ts";
-import { PlainLog } from "./plain-log.ts";
+import { NEVER, PlainLog, WorkflowLink, type KnownWait } from "./workflow-link.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 import { lostValue } from "../base/lost-values.ts";
 import { lostKindIn } from "./values.ts";
-import { NEVER, WorkflowLink, type KnownWait } from "./workflow-link.ts";
 
 type Opening = Omit<WaitRequest, "value" | "durationMs">;
 /** `describe` returns the child as JSON, with the API's fields. It is called only if the run has no such child yet. */

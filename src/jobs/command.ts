@@ -8,8 +8,7 @@ import { PawlError } from "../base/errors.ts";
 import { encodeAttach, encodeNodeUp } from "./attach.ts";
 import { encodeStep } from "./operationitems.ts";
 import type { Actor, AuditTold, Command, DefinitionFields, JobRef, KeyUse, RestoredCommand } from "./commandtypes.ts";
-import { encodeBodyCommand, isOfBodies } from "./body-commands.ts";
-import type { BodyCommand } from "./body-commands.ts";
+import { encodeBodyCommand, isOfBodies, type BodyCommand } from "./bodies.ts";
 import { erasureText, isOfErasures, type ErasureCommand } from "./erasure-commands.ts";
 
 export const commandKind = {

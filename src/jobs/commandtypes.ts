@@ -6,7 +6,7 @@ import type { AttachFields, NodeUpFields } from "./attach.ts";
 import type { AuditEvent, Book } from "./auditrecord.ts";
 import type { StepFields } from "./operationitems.ts";
 import type { ErasureCommand } from "./erasure-commands.ts";
-import type { BodyCommand } from "./body-commands.ts";
+import type { BodyCommand } from "./bodies.ts";
 import type { CallCopy } from "../base/call-copies.ts";
 
 /** Hashes of an Idempotency-Key and its body. `nameScope` scopes the key to the caller's name, `sharedScope` to nobody: see keyForLog(). */

@@ -4,8 +4,17 @@
 import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 import type { Definition, Ended } from "./definition.ts";
-import { onlyRevision, pruned, readChanges, withoutChanges, withoutOldest, type ChangeHistory, type EarlierBody } from "./past.ts";
-import { applyUndo, undoOf } from "./undo.ts";
+import {
+  applyUndo,
+  onlyRevision,
+  pruned,
+  readChanges,
+  undoOf,
+  withoutChanges,
+  withoutOldest,
+  type ChangeHistory,
+  type EarlierBody,
+} from "./past.ts";
 
 /**
  * Returns the definition that the next revision builds on. Without `keepsAll`, a job with many revisions keeps only the last, because each

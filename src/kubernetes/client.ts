@@ -4,7 +4,7 @@ import { request, type Dispatcher } from "undici";
 import { messageOf } from "../base/errors.ts";
 import { serviceDispatcher } from "../base/outgoing-http.ts";
 import { pause } from "../base/pause.ts";
-import { retryAfterMs } from "../base/retry-after.ts";
+import { retryAfterMs } from "../base/backoff.ts";
 import { isObject, orElse } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import { realSystem, type System } from "../system.ts";

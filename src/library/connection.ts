@@ -1,32 +1,42 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
-import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
+import { parseOutboxReceipt } from "../base/derived-ids.ts";
 import { isObject } from "../base/values.ts";
-import type { CreateReply } from "./batches.ts";
-import { JobChanges, type WireJob } from "./changes.ts";
-import { checkNames, checkNoMore, isBeingCancelled } from "./errors.ts";
+import { JobChanges, type CreateReply, type WireJob } from "./batches.ts";
+import { checkNames, checkNoMore, flagIn, hasCode, isBeingCancelled } from "./errors.ts";
 import { prepareList, sendList, type JobListOptions, type ListWriter } from "./groups.ts";
 import { isInsideHandler } from "./handlers.ts";
 import type { PawlConnection } from "./connection-types.ts";
-import { isDefinition, referenceOf, splitArguments } from "./ids.ts";
-import { Lifetime, closedError } from "./lifetime.ts";
+import { isDefinition, keyText, referenceOf, splitArguments } from "./ids.ts";
+import { closedError, Lifetime } from "./lifetime.ts";
 import type { ClusterLink } from "./link.ts";
-import { EnqueueTurns, orderingKey } from "./enqueue-turns.ts";
 import { OrderedCalls } from "./ordering.ts";
 import { OutboxSender } from "./outbox-sender.ts";
 import { outboxOn } from "./outbox.ts";
 import { readStatus, waitForResult, type OutcomeSource } from "./outcomes.ts";
 import { ResultPolls } from "./polls.ts";
 import { cancelFlags, idFor, prepareJob, prepareSet, type PreparedSet } from "./prepare.ts";
-import type { EnqueueOptions, JobDefinition, JobHandle, JobKey, JobReference, Pawl, WorkOptions } from "./types.ts";
+import type {
+  EnqueueOptions,
+  GroupHandle,
+  GroupMember,
+  JobDefinition,
+  JobHandle,
+  JobKey,
+  JobReference,
+  JobSettings,
+  Pawl,
+  WorkOptions,
+} from "./types.ts";
 import { queueHandle } from "./queue-handle.ts";
 import { erase } from "./erasures.ts";
-import { groupHandle } from "./group-handle.ts";
 import { jobsHandle, scopeOf } from "./job-set.ts";
-import { isUnique } from "./fields.ts";
+import { checkDefinition, isUnique } from "./fields.ts";
 import { setSchedules } from "./schedules.ts";
 import type { Schedule } from "./schedule-types.ts";
 import { prepareSignal, sendSignal } from "./signals.ts";
+import { jobGroupCalls } from "../client/job-groups.ts";
+import type { JobGroupName, JobGroupStatus } from "../protocol/job-groups.ts";
 
 export type LibraryPlatform = {
   /** Resolves with true if a signal to the process stopped the worker. */
@@ -195,4 +205,88 @@ async function idOf(link: ClusterLink, job: JobDefinition, key: unknown): Promis
 async function targetId(link: ClusterLink, job: unknown, key: JobKey | undefined): Promise<string> {
   const isByKey = key !== undefined || isDefinition(job);
   return isByKey ? idOf(link, job as JobDefinition, key) : referenceOf(job as JobReference).id;
+}
+
+// Sends the `enqueue` calls of each concurrency key in call order, although some take longer to check their payload or derive their id.
+
+/** Delays `send` until the key's earlier calls have been sent. It doesn't wait for their replies, so they can share a batch. */
+type InTurn = <Job, Reply>(send: (job: Job) => Promise<Reply>) => (job: Job) => Promise<Reply>;
+
+const atOnce: InTurn = (send) => send;
+
+/** A key with a limit above one gives no order. The settings haven't been checked yet. */
+function orderingKey(defaults: JobSettings | undefined, own: JobSettings | undefined): unknown {
+  return (own?.maxConcurrent ?? defaults?.maxConcurrent ?? 1) === 1 ? (own?.concurrencyKey ?? defaults?.concurrencyKey) : undefined;
+}
+
+class EnqueueTurns {
+  private readonly last = new Map<string, Promise<void>>();
+
+  run<T>(key: unknown, call: (inTurn: InTurn) => Promise<T>): Promise<T> {
+    if (typeof key !== "string" && typeof key !== "number") return call(atOnce);
+    const name = String(key);
+    const earlier = this.last.get(name);
+    let pass: (after?: Promise<void>) => void = () => undefined;
+    const sent = new Promise<void>((resolve) => (pass = resolve));
+    this.last.set(name, sent);
+    void sent.then(() => this.last.get(name) === sent && this.last.delete(name));
+    const inTurn: InTurn = (send) => async (job) => {
+      await earlier;
+      pass();
+      return send(job);
+    };
+    // An invalid call sends nothing, but the next one must still wait for those before it.
+    return call(inTurn).finally(() => pass(earlier));
+  }
+}
+
+// Implements `pawl.group`, which acts on the jobs of one `enqueueMany` call by its key.
+
+type GroupHandleParts = {
+  readonly link: ClusterLink;
+  readonly result: Pawl["result"];
+  /** Sends a request after the earlier calls with this key. */
+  inOrder<T>(job: JobDefinition, key: JobKey, send: () => Promise<T>): Promise<T>;
+};
+
+function groupHandle(
+  { link, result, inOrder }: GroupHandleParts,
+  job: JobDefinition,
+  key: JobKey,
+  options: { readonly then?: JobDefinition | undefined } = {},
+): GroupHandle {
+  checkDefinition(job);
+  checkNames(options, ["then"]);
+  if (options.then !== undefined) checkDefinition(options.then, "then");
+  const name = { job_type: job.type, key: keyText(key), summary_type: options.then?.type };
+  const calls = jobGroupCalls((call) => link.json(call));
+  const send = <T>(call: (group: JobGroupName) => Promise<T>): Promise<T> =>
+    inOrder(job, key, async () => call({ ...name, namespace: await link.namespace() }));
+  return {
+    async status() {
+      const { counts, items, summary } = await send(calls.get);
+      return { counts, items: items.map(memberOf), summary: summary === null ? undefined : memberOf(summary) };
+    },
+    async cancel(given = {}, ...more: unknown[]) {
+      checkNoMore("cancel", more);
+      checkNames(given, ["running"]);
+      const running = flagIn(given, "running") ? "cancel" : "leave";
+      try {
+        return (await send((group) => calls.cancel(group, { running }))).cancelled;
+      } catch (error) {
+        if (hasCode(error, "not_found")) return 0;
+        throw error;
+      }
+    },
+    async summarize(...more: unknown[]) {
+      checkNoMore("summarize", more);
+      const { job_id: id, warning } = await send(calls.summarize);
+      if (warning !== undefined) link.options.warn(warning);
+      return { id, status: "submitted", result: (wait) => result(id, wait) };
+    },
+  };
+}
+
+function memberOf({ job_id: id, ...others }: JobGroupStatus["items"][number]): GroupMember {
+  return { id, ...others };
 }

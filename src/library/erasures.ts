@@ -1,6 +1,6 @@
 // Implements `pawl.erase`, and an outbox's.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { eraseAll, type AwaitJob, type EraseOutcome, type EraseSelection } from "../client/erasures.ts";

@@ -8,7 +8,7 @@ import { ErasureIncomplete, JobFailed } from "./errors.ts";
 export { ErasureIncomplete, GiveUp, JobFailed, PawlError, Retry, StepError };
 export type { ErrorCode, Outcome } from "../base/errors.ts";
 export type { RetryOptions } from "../handler/errors.ts";
-export type { StepContext, StepFunctions } from "../handler/step-types.ts";
+export type { StepContext, StepFunctions } from "../handler/workflow-types.ts";
 export type {
   ReceivedSignal,
   StoredValue,

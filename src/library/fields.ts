@@ -1,6 +1,6 @@
 // Turns the library's options into the API's job fields.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { isObject } from "../base/values.ts";
 import { limits } from "../limits.ts";
 import { checkNames, invalid } from "./errors.ts";
@@ -8,7 +8,6 @@ import { concurrencyKeyText } from "./ids.ts";
 import type { ClusterLink } from "./link.ts";
 import type { KeepSettings } from "./retention-types.ts";
 import { isoDuration, isRecurring, SCHEDULE_OPTIONS, timeFields, type WireFields } from "./schedule-fields.ts";
-import { traceparentOf } from "./trace.ts";
 import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySettings } from "./types.ts";
 
 // oxfmt-ignore
@@ -146,4 +145,24 @@ function retryFields(defaults: RetrySettings, own: RetrySettings): WireFields {
     multiplier: own.multiplier ?? defaults.multiplier,
     jitter: own.jitter ?? defaults.jitter,
   };
+}
+
+// Finds the active OpenTelemetry span without importing its API. All 1.x copies of that API share their state through global symbols.
+
+type Span = { spanContext(): { readonly traceId: string; readonly spanId: string; readonly traceFlags: number } };
+type Registry = { readonly context?: { active(): { getValue(key: symbol): Span | undefined } } };
+
+const REGISTRY = Symbol.for("opentelemetry.js.api.1");
+const SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
+const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
+
+/** Ignores a malformed traceparent. It may come from an untrusted request header, and must not cause the job to be rejected. */
+export function traceparentOf(given: string | undefined): string | undefined {
+  const text = given ?? activeTraceparent();
+  return typeof text === "string" && TRACEPARENT.test(text) ? text : undefined;
+}
+
+function activeTraceparent(): string | undefined {
+  const span = (Reflect.get(globalThis, REGISTRY) as Registry | undefined)?.context?.active().getValue(SPAN)?.spanContext();
+  return span && `00-${span.traceId}-${span.spanId}-${(span.traceFlags & 0xff).toString(16).padStart(2, "0")}`;
 }

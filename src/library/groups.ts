@@ -5,17 +5,18 @@
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
-import type { WireJob } from "./changes.ts";
+import type { WireJob } from "./batches.ts";
 import { checkNames, hasCode, invalid } from "./errors.ts";
-import { ONE_OFF_OPTIONS, checkDefinition, isUnique, jobFields } from "./fields.ts";
+import { checkDefinition, isUnique, jobFields, ONE_OFF_OPTIONS } from "./fields.ts";
 import { groupLabel, keyText, randomId } from "./ids.ts";
-import type { ClusterLink, FetchedJob } from "./link.ts";
+import { API, type ClusterLink, type FetchedJob } from "./link.ts";
 import { storedPayload } from "./payload.ts";
 import { timeFields, type WireFields } from "./schedule-fields.ts";
 import type { EnqueueManyOptions, JobDefinition, JobHandle, JobItem, JobItemOptions } from "./types.ts";
 import { derivedId, GROUP_LABEL, itemId, summaryId } from "../base/derived-ids.ts";
 import { isRelativeQueue, queueIn } from "./queue-names.ts";
-import { idsToRunAgain } from "./finished-lists.ts";
+import { batchIds } from "../client/find-jobs.ts";
+import { readPage } from "./job-set.ts";
 
 export type JobListOptions = EnqueueManyOptions & {
   readonly then?: JobDefinition;
@@ -208,4 +209,45 @@ export async function sendList(link: ClusterLink, writer: ListWriter, list: JobL
     const message = `${error.message} (at least ${stored.length} of ${items.length} items are queued; repeating the call ${repeat})`;
     throw new PawlError(error.code, message, { field: error.field, outcome: "unknown", cause: error });
   }
+}
+
+// Finds what an earlier call has left of a list that is unique only while it is unfinished.
+
+type ListedJob = {
+  readonly job_id: string;
+  readonly status: string;
+  readonly schedule_time: string | null;
+  readonly end_time: string | null;
+};
+
+const FAILED = ["failed", "unknown"];
+const FINISHED = [...FAILED, "completed", "cancelled", "missed", "skipped"];
+
+/**
+ * The ids that the call has to run again: all, if the list has finished. A list that runs again begins with its first item, so whatever
+ * ended before that item's time was left over by a call that broke off.
+ */
+async function idsToRunAgain(link: ClusterLink, jobs: readonly WireJob[]): Promise<ReadonlySet<string>> {
+  const found: ListedJob[] = [];
+  for (const ids of batchIds(jobs.map(({ job_id: id }) => id))) {
+    found.push(...(await listed<ListedJob>(link, "jobs", { job_ids: ids.join() })));
+    if (found.length === 0) break;
+  }
+  const finished: ListedJob[] = [];
+  for (const job of found) if (await hasFinished(link, job)) finished.push(job);
+  const beganAtMs = Date.parse(found.find(({ job_id: id }) => id === jobs[0]?.job_id)?.schedule_time ?? "");
+  const isOld = ({ end_time: end }: ListedJob): boolean => finished.length === found.length || Date.parse(end ?? "") < beganAtMs;
+  return new Set(finished.filter(isOld).map(({ job_id: id }) => id));
+}
+
+/** As for a single job, a dead letter with stored steps is unfinished. */
+async function hasFinished(link: ClusterLink, { job_id: id, status }: ListedJob): Promise<boolean> {
+  if (!FAILED.includes(status)) return FINISHED.includes(status);
+  const [letter] = await listed<{ job_id: string; steps?: number }>(link, "dead-letters", { prefix: id, limit: "1" });
+  return letter?.job_id !== id || letter.steps === undefined;
+}
+
+async function listed<Item>(link: ClusterLink, route: string, query: Record<string, string>): Promise<readonly Item[]> {
+  const path = `${API}/${route}?${new URLSearchParams(query).toString()}`;
+  return (await link.caller.run({ method: "GET", path }, readPage<Item>)).items;
 }

@@ -3,20 +3,19 @@
 
 import { ADVISOR, type Advisor } from "../handler/advice.ts";
 import { withLastAttemptOf, withSignalOf, type LastAttemptSource } from "../handler/context.ts";
-import { GiveUp, SUPERVISE, WORKFLOW } from "../handler/errors.ts";
-import { checkNames, invalid } from "./errors.ts";
-import { checkDefinition } from "./fields.ts";
+import { GiveUp, SUPERVISE, UnreadablePayload, WORKFLOW } from "../handler/errors.ts";
+import { checkNames, invalid, JobFailed } from "./errors.ts";
+import { checkDefinition, settingFields, SETTINGS, traceparentOf } from "./fields.ts";
 import { settingsCheck } from "./ignored-settings.ts";
-import { refusalOf, validated } from "./payload.ts";
+import { checkedPayload, refusalOf, validated } from "./payload.ts";
 import type { AroundHook, JobContext, JobDefinition, RunLogger } from "./types.ts";
 import { abilityType, hookedJobId, hookNames, type HookName, type HookPayload } from "../base/abilities.ts";
 import type { HookContext } from "./handler-types.ts";
-import type { WorkflowSteps } from "../handler/workflow-steps.ts";
+import type { ChildRequest, WorkflowSteps } from "../handler/workflow-steps.ts";
 import type { WaitOptions } from "../handler/workflow-types.ts";
-import { childRequest } from "./children.ts";
 import type { CallOptions } from "./workflow-types.ts";
-import { UnreadablePayload } from "../handler/unreadable.ts";
 import { parseMarked } from "../base/lost-values.ts";
+import { queueIn } from "./queue-names.ts";
 
 type Optional = "traceparent" | "upstream" | "checkpoint";
 type Given = "jobId" | "executionId" | "namespace" | "attempt" | "token" | "payload" | "labels" | "inputs" | "signal";
@@ -178,4 +177,35 @@ function contextOf({ type }: JobDefinition, host: HostContext): JobContext {
 
 function declarationOnly(): Promise<never> {
   return Promise.reject(new GiveUp("this type only declares how a job runs; enqueue the job's own type"));
+}
+
+// Turns the arguments of a workflow's `call` into the job that its runtime sends.
+
+type Parent = { readonly namespace?: string | undefined; readonly traceparent?: string | undefined };
+
+function childRequest(parent: Parent, job: JobDefinition, given: unknown, options: CallOptions = {}): ChildRequest {
+  const wantsResult = options?.result !== false;
+  return {
+    wantsResult,
+    deadline: options?.deadline,
+    async describe() {
+      checkDefinition(job);
+      checkNames(options, ["deadline", "result", ...SETTINGS]);
+      const settings = settingFields(job.options, options);
+      const own = { job_type: job.type, namespace: parent.namespace, keep_result: wantsResult };
+      const traceparent = traceparentOf(undefined) ?? parent.traceparent;
+      return JSON.stringify({
+        ...own,
+        ...settings,
+        queue: queueIn(parent.namespace ?? "default", settings["queue"]),
+        traceparent,
+        payload: await checkedPayload(job, given, "payload"),
+      });
+    },
+    errorOf({ job_id: id, status, error, execution_id: runId }) {
+      // As the parent's error, a bare "cancelled" would seem to be about the parent.
+      const message = status === "failed" && error ? error : `the child ${id} ended as ${status}${error ? `: ${error}` : ""}`;
+      return new JobFailed(message, id, status, runId);
+    },
+  };
 }

@@ -1,6 +1,6 @@
 // Tells a worker's user that a job lacks settings of the worker's definition. They take effect only in the code that enqueues.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import type { Advisor } from "../handler/advice.ts";
 import { limits } from "../limits.ts";
 import type { JobDefinition, JobSettings } from "./types.ts";

@@ -1,7 +1,6 @@
 // Tracks a connection's calls, workers and outbox senders, and decides when they stop.
 
 import { PawlError } from "../base/errors.ts";
-import { WatchedPromise } from "./watched-promise.ts";
 
 export class Lifetime {
   private openCalls = 0;
@@ -79,4 +78,19 @@ export class Lifetime {
 
 export function closedError(): PawlError {
   return new PawlError("unavailable", "this connection to Pawl has been closed");
+}
+
+/** A promise that notices whether the program waits for it. `await` calls `then` on a subclass, but not on a plain promise. */
+class WatchedPromise<T> extends Promise<T> {
+  /** Shared with derived promises, so that `await promise.catch(log)` counts, and `promise.catch(log)` alone doesn't. */
+  watch = { isAwaited: false };
+
+  // oxlint-disable-next-line unicorn/no-thenable -- It is a real promise.
+  override then<Value = T, Recovered = never>(
+    onFulfilled?: ((value: T) => Value | PromiseLike<Value>) | null,
+    onRejected?: ((error: unknown) => Recovered | PromiseLike<Recovered>) | null,
+  ): Promise<Value | Recovered> {
+    this.watch.isAwaited ||= typeof onFulfilled === "function";
+    return Object.assign(super.then(onFulfilled, onRejected), { watch: this.watch });
+  }
 }

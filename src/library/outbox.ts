@@ -2,8 +2,8 @@
 // transactions without waiting for anything.
 
 import { andThen, both, type Eventually } from "../base/eventually.ts";
-import { outboxReceipt } from "../base/outbox-receipts.ts";
-import type { ReplaceParameters, WireJob } from "./changes.ts";
+import { outboxReceipt } from "../base/derived-ids.ts";
+import type { ReplaceParameters, WireJob } from "./batches.ts";
 import { hasOpenTransaction, isBuilder, isOrmPool, sqlOn } from "./databases.ts";
 import { checkLabel } from "./erasures.ts";
 import { checkNames, checkNoMore, flagIn, invalid } from "./errors.ts";

@@ -1,14 +1,14 @@
 // Reads the state of a job's run, and converts it to the values that `result()` and `status()` return.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import type { System } from "../system.ts";
-import { detailsFrom, wantsDetails } from "./details.ts";
-import { JobFailed, checkNames, hasCode } from "./errors.ts";
+import { checkNames, hasCode, invalid, JobFailed } from "./errors.ts";
 import { API, jobPath, type ClusterLink } from "./link.ts";
 import type { JobReference, JobResultOptions, JobSnapshot } from "./types.ts";
 import { textOf } from "../client/caller.ts";
+import type { JobDetails } from "./job-set-types.ts";
 
 export type WireOutcome = {
   readonly done: boolean;
@@ -118,4 +118,26 @@ function snapshotOf(outcome: WireOutcome): JobSnapshot {
 export function readOutcome(link: ClusterLink, { id, receipt }: JobReference): Promise<WireOutcome> {
   const query = receipt === undefined ? "" : `?receipt=${encodeURIComponent(receipt)}`;
   return link.json({ method: "GET", path: `${jobPath(id)}/result${query}` });
+}
+
+// Checks the option `details`, and converts a job's details from the form that the API sends.
+
+const NESTED = ["current_step", "hook", "dead_letter"];
+
+export function wantsDetails(details: unknown): boolean {
+  if (typeof (details ?? false) !== "boolean") throw invalid("details", "expected true or false");
+  return details === true;
+}
+
+export function detailsFrom(sent: object): JobDetails<never> {
+  return converted(sent) as JobDetails<never>;
+}
+
+/** Payloads, results and progress stay as they are. */
+function converted(sent: object): object {
+  const fields = Object.entries(sent).map(([name, value]: [string, unknown]): [string, unknown] => [
+    name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
+    name.endsWith("_at") ? new Date(value as string) : NESTED.includes(name) ? converted(value as object) : value,
+  ]);
+  return Object.fromEntries(fields);
 }

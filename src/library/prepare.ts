@@ -1,6 +1,6 @@
 // Checks the arguments of `enqueue` and `set`, and builds the job to send. The time, trace and payload are read at once.
 
-import type { ReplaceParameters, WireJob } from "./changes.ts";
+import type { ReplaceParameters, WireJob } from "./batches.ts";
 import { checkNames, flagIn, invalid } from "./errors.ts";
 import { ENQUEUE_OPTIONS, checkDefinition, isUnique, jobFields } from "./fields.ts";
 import { keyText, randomId } from "./ids.ts";

@@ -1,7 +1,7 @@
 // Implements `pawl.queue`, with which an application limits and pauses the queues of its namespace. It acts as their owner even with an
 // admin's token, so that it never changes what an operator has set.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import type { Queue } from "../client/types.ts";
 import { checkNames, checkNoMore, hasCode, invalid } from "./errors.ts";
 import { isoDuration } from "./schedule-fields.ts";

@@ -1,6 +1,6 @@
 // Turns the options that say when a job runs into the API's fields. A test holds these tables against the API's schema.
 
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { isObject } from "../base/values.ts";
 import { checkNames, invalid } from "./errors.ts";
 import type { ScheduleOptions } from "./schedule-options.ts";

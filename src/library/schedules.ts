@@ -2,8 +2,8 @@
 
 import { derivedId } from "../base/derived-ids.ts";
 import { advice, isObject } from "../base/values.ts";
-import { scheduleSetCalls } from "../client/schedule-sets.ts";
-import type { ScheduleSetBody } from "../protocol/schedule-sets.ts";
+import { scheduleSetCalls } from "../client/apply.ts";
+import type { ScheduleSetBody } from "../protocol/apply.ts";
 import { checkNames, invalid } from "./errors.ts";
 import { checkDefinition, jobFields, SETTINGS } from "./fields.ts";
 import { keyText } from "./ids.ts";

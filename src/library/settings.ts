@@ -1,7 +1,7 @@
 // Reads the options of `connect` that mean the same on every platform.
 
 import { plainText } from "../base/plain-text.ts";
-import { durationMsOf } from "../base/duration-option.ts";
+import { durationMsOf } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
 import { libraryLimits } from "../limits/library.ts";
 import type { System } from "../system.ts";

@@ -1,8 +1,7 @@
 // The job library's public types. They are all structural, so values can pass between copies of the package.
 
 import type { StandardSchema } from "../base/json-types.ts";
-import type { WorkflowWait } from "../handler/workflow-types.ts";
-import type { StepFunctions } from "../handler/step-types.ts";
+import type { StepFunctions, WorkflowWait } from "../handler/workflow-types.ts";
 import type { JobDetails, JobStatusOptions } from "./job-set-types.ts";
 import type { KeepSettings } from "./retention-types.ts";
 import type { ScheduleOptions } from "./schedule-options.ts";

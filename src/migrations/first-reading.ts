@@ -5,8 +5,17 @@
 import type { CronFieldCollection } from "cron-parser";
 import { cronParser } from "../base/cron-parser.ts";
 import { orElse } from "../base/values.ts";
-import { dayMasks, everyDate, noDays, sevenDays, type DayRules } from "../schedule/days.ts";
-import { elapses, firstAliases, maskOf, type CronFields } from "../schedule/fields.ts";
+import {
+  dayMasks,
+  elapses,
+  everyDate,
+  firstAliases,
+  maskOf,
+  noDays,
+  sevenDays,
+  type CronFields,
+  type DayRules,
+} from "../schedule/fields.ts";
 
 /** Parses a normalized expression. Returns undefined if version 1 rejected it. */
 export function firstReading(text: string): CronFields | undefined {

@@ -7,7 +7,7 @@ import { reclass } from "../jobs/apply/reclass.ts";
 import { acquireSchedule, classFits } from "../jobs/policies.ts";
 import type { State } from "../jobs/state.ts";
 import { findDeadLetter } from "../jobs/tables/deadletters.ts";
-import { findDeleted } from "../jobs/tables/deletedrows.ts";
+import { findDeleted } from "../jobs/tables/job-ids.ts";
 import { moveEnded, storedEnded } from "../jobs/tables/endedrows.ts";
 import { limits } from "../limits.ts";
 

@@ -10,7 +10,7 @@ import { formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { loadTls, type TlsMaterial } from "./certificates.ts";
 import { certificateUri, serverUri } from "./identity.ts";
-import { unusedCertificateWarning } from "./unusedcertificates.ts";
+import { unusedCertificateWarning } from "./certificatefolder.ts";
 import { DAY_MS } from "../base/duration.ts";
 
 /** Errors point to the guide instead of giving a command, because the fix depends on the file and on the cluster's setup. */

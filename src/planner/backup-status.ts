@@ -11,7 +11,7 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { limits } from "../limits.ts";
 import { firstDue } from "./schedulebook.ts";
-import { skippingOf } from "./upcoming.ts";
+import { skippingOf } from "./skips.ts";
 
 const resultProblems = { unverified: "the last backup couldn't be verified", missing: "earlier backups are missing from the storage" };
 

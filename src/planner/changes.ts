@@ -4,7 +4,7 @@
 // (G2) A change that names what it was made from finds no job when that has become another one since: so apply refuses it, after it has
 //      looked for the key. Whoever asked reads the job again, and knows.
 
-import { givingUp } from "../jobs/body-commands.ts";
+import { givingUp } from "../jobs/bodies.ts";
 import { parseExecutionId } from "../base/token.ts";
 import { dropsOldRuns } from "../definition/misfire.ts";
 import { hashText } from "../base/checksum.ts";
@@ -26,15 +26,12 @@ import { limits } from "../limits.ts";
 import { IntervalSchedule } from "../schedule/interval.ts";
 import { withDays } from "./calendars.ts";
 import { planManaging } from "./managed.ts";
-import { isMisfire, misfireItems, missedItem, servedSince, unsureItem } from "./misfire.ts";
-import type { Served } from "./misfire.ts";
+import { isMisfire, misfireItems, missedItem, Owing, servedSince, unsureItem, type Served } from "./misfire.ts";
 import { operationCommand } from "./operations.ts";
-import { Owing } from "./owedruns.ts";
 import { firstDue } from "./schedulebook.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { SkipAwareWriter } from "./skips.ts";
-import { skipCommand } from "./upcoming.ts";
+import { SkipAwareWriter, skipCommand } from "./skips.ts";
 import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
 import { isInPausedQueue, isNodeAway, waitsThrough, afterAction } from "../jobs/breaks.ts";
 import type { SpecAfter } from "../jobs/breaks.ts";

@@ -6,7 +6,7 @@ import type { UnusedKeyTimes } from "../jobs/apply/forget-keys.ts";
 import { hasInternedParts } from "../migrations/old-rows.ts";
 import type { Command } from "../jobs/command.ts";
 import type { State } from "../jobs/state.ts";
-import type { KeyTimes } from "../jobs/tables/key-times.ts";
+import type { KeyTimes } from "../jobs/tables/concurrency-keys.ts";
 import { limits } from "../limits.ts";
 
 /** By turn scope, the earliest turn that is waiting. Undefined while the planner hasn't read everything that is due. */

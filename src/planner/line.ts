@@ -3,13 +3,12 @@
 import type { RunNeeds } from "../jobs/apply/admission.ts";
 import type { QueueFamily, QueueRow } from "../jobs/tables/groups.ts";
 import { Heap } from "./heap.ts";
-import { KeyBacklog } from "./key-backlog.ts";
 import type { ShardClass } from "../jobs/tables/classes.ts";
 import type { KeyId } from "../jobs/tables/key-ids.ts";
 import type { RowHeap } from "../base/row-heap.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import { limits } from "../limits.ts";
-import type { Rotation } from "./rotation.ts";
+import { ranksBefore, type Rank } from "./place-heaps.ts";
 
 /** A linked list of timing wheel items. The links are stored in waitplaces.ts. */
 export class WaitList {
@@ -312,5 +311,52 @@ export class Gate {
   constructor(cause: unknown, rotation: Rotation<Gate>) {
     this.cause = cause;
     this.rotation = rotation;
+  }
+}
+
+// The end of a long line, whose runs have no key lines yet. When millions of customers are due at once, most of them wait here and cost no
+// more than jobs without keys. The line's runs get key lines in order, as soon as one of them might be next (lines.ts).
+
+class KeyBacklog {
+  /** Its first place, or 0 if it is empty. It has all later places of the line too. */
+  first = 0;
+  private latestMs = 0;
+  /** No run has waited longer than one ahead of it by more than this. */
+  private disorderMs = 0;
+  /** The rank of the last run here that keeps its key's order. Such runs are sorted, so that none hides behind a later one (H46). */
+  lastRank: Rank | undefined;
+
+  accepts(rank: Rank | undefined): boolean {
+    return this.first === 0 || rank === undefined || this.lastRank === undefined || !ranksBefore(rank, this.lastRank);
+  }
+
+  add(place: number, sinceMs: number, rank: Rank | undefined): void {
+    if (this.first === 0) [this.first, this.latestMs, this.disorderMs, this.lastRank] = [place, sinceMs, 0, undefined];
+    this.lastRank = rank ?? this.lastRank;
+    this.latestMs = Math.max(this.latestMs, sinceMs);
+    this.disorderMs = Math.max(this.disorderMs, this.latestMs - sinceMs);
+  }
+
+  /** No key here has an earlier turn, given when the first run began waiting. */
+  earliestTurnMs(firstSinceMs: number): number {
+    return firstSinceMs - this.disorderMs;
+  }
+}
+
+/** A set whose members are visited in turn, a few at a time. */
+export class Rotation<Item> extends Set<Item> {
+  /** Stays at the front. A new iterator would first have to pass every deleted entry. */
+  private cursor: SetIterator<Item> | undefined;
+
+  /** Returns the members that have waited longest, and moves them to the back. */
+  take(max: number): Item[] {
+    if (this.size <= max) {
+      this.cursor = undefined;
+      return [...this];
+    }
+    const cursor = (this.cursor ??= this.values());
+    const taken = Array.from({ length: max }, () => cursor.next().value as Item);
+    for (const item of taken) if (this.delete(item)) this.add(item);
+    return taken;
   }
 }

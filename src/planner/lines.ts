@@ -1,6 +1,6 @@
 // The leader's in-memory lists of waiting runs. Each due item is read from the wheel once and joins a line of items with the same policies.
 // Lines with the same queue, priority and requirements form a flow, and flows take turns starting runs (shares.ts).
-// - If its jobs have concurrency keys, the items of each key also form a key line (key-lines.ts, key-backlog.ts).
+// - If its jobs have concurrency keys, the items of each key also form a key line (key-lines.ts, planner/line.ts).
 // - A line is ordered by due time. An item whose proposal had no effect returns to the front.
 // - Ready executions go before due jobs. Within a flow, the line whose first item is due earliest goes first (tickets.ts).
 // (L3) A key line is set aside ("parked") while its key is full. A single run is parked while its job is at its concurrency limit.

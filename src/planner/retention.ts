@@ -15,7 +15,7 @@ import { utf8Text } from "../base/bytes.ts";
 import { neededRevision } from "../jobs/views/bodies.ts";
 import { segmentOf } from "../jobs/bodies.ts";
 import type { RetentionLag } from "../jobs/space.ts";
-import { rowsSearchedFor } from "../jobs/data-places.ts";
+import { rowsSearchedFor } from "../jobs/erasure-commands.ts";
 import { decodeEarlier } from "../jobs/tables/placing.ts";
 import { withoutDeparted } from "../jobs/tables/definitionrows.ts";
 import type { MemberSettings } from "../jobs/tables/nodes.ts";

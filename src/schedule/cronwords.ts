@@ -1,9 +1,8 @@
 // The fields of a cron expression in English: "At 09:00, Monday to Friday". The dashboard bundles this file, so keep its imports small.
 
 import { joinWithAnd } from "../base/values.ts";
-import { everyDate, everyWeekday, sevenDays, type DayRules } from "./days.ts";
+import { everyDate, everyWeekday, sevenDays, type CronFields, type DayRules } from "./fields.ts";
 import { WEEKDAYS } from "./expression.ts";
-import type { CronFields } from "./fields.ts";
 
 const MONTHS = "January February March April May June July August September October November December".split(" ");
 const NTHS = ["first", "second", "third", "fourth", "fifth"];

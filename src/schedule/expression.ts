@@ -11,11 +11,10 @@
 
 import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { dayMasks, everyDate, everyWeekday, noDays, sevenDays } from "./days.ts";
-import type { DayRules } from "./days.ts";
+import {
+  dayMasks, elapses, everyDate, everyWeekday, firstAliases, maskOf, noDays, sevenDays, type CronFields, type DayRules,
+} from "./fields.ts";
 import { refuseDialect, refuseUnclearDays } from "./dialects.ts";
-import { elapses, firstAliases, maskOf } from "./fields.ts";
-import type { CronFields } from "./fields.ts";
 
 const FIELD = "schedule.cron";
 

@@ -7,9 +7,7 @@
 
 import { limits } from "../limits.ts";
 import { civilOf, DAY_SECONDS, monthLength } from "./civil.ts";
-import { shapeOf } from "./days.ts";
-import { maskOf } from "./fields.ts";
-import type { CronFields } from "./fields.ts";
+import { maskOf, shapeOf, type CronFields } from "./fields.ts";
 
 /** What `firstFrom` answers when nothing matches within the horizon. Later than every local time. */
 export const NEVER = Number.POSITIVE_INFINITY;

@@ -7,7 +7,7 @@ import { limits } from "../limits.ts";
 import { parseClauses, type ParsedPhrase } from "./phrases/clauses.ts";
 import { instantOf, rulesOf, type PhraseRule } from "./phrases/rules.ts";
 import { phraseError } from "./phrases/vocabulary.ts";
-import { systemdAdvice } from "./systemd-hint.ts";
+import { systemdAdvice } from "./dialects.ts";
 import { instantOfLocal, localOf, localText, zoneNamed, zoneOf } from "./zone.ts";
 
 export type PhraseSchedule = PhraseRule & {

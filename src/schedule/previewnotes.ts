@@ -4,7 +4,8 @@ import { DAY_MS } from "../base/duration.ts";
 import { aroundHolidays, type DayOff } from "./holidays.ts";
 import { compileSchedule, timezoneOf } from "./schedule.ts";
 import type { CalendarDays, ScheduleSpec } from "../definition/spec.ts";
-import { localText } from "./zone.ts";
+import { localText, zoneOf } from "./zone.ts";
+import type { DueTimes } from "./next.ts";
 
 /** The job id used to preview an H expression when the caller gives none. */
 export const EXAMPLE_ID = "example";
@@ -46,4 +47,30 @@ function dayText({ day, to }: DayOff, { names }: CalendarDays): string {
 
 function dateText(day: number): string {
   return localText(day * DAY_MS, "UTC").slice(0, DATE_CHARS);
+}
+
+// Describes a schedule's next DST transition, for previews.
+
+/** How far ahead to look for a DST change. Any zone that observes DST has one within two years. */
+const FARTHEST_SECONDS = 2 * 366 * 86_400;
+
+/** `minutes` is how far the clocks go forward (negative for back). `nextMs` is the first due time at or after the transition. */
+type DstTransition = { readonly atMs: number; readonly minutes: number; readonly nextMs: number; readonly text: string };
+
+/** Undefined if the zone has no upcoming transition, or the schedule ends before it. */
+export function nextClockChange(spec: ScheduleSpec, schedule: DueTimes, afterMs: number): DstTransition | undefined {
+  const timezone = timezoneOf(spec);
+  const zone = zoneOf(timezone);
+  const after = Math.floor(afterMs / 1000);
+  let period = zone.periodAt(after);
+  while (period.shiftAtEnd === 0 && period.until < after + FARTHEST_SECONDS) period = zone.periodAt(period.until);
+  const atMs = period.until * 1000;
+  const nextMs = period.shiftAtEnd === 0 ? undefined : schedule.nextAfter(atMs - 1);
+  if (nextMs === undefined) return undefined;
+  const minutes = period.shiftAtEnd / 60;
+  const direction = `${minutes > 0 ? "forward" : "back"} by ${Math.abs(minutes)} minutes`;
+  const utc = new Date(nextMs).toISOString().slice(11, 16);
+  const next = `${localText(nextMs, timezone)}, which is ${utc} UTC`;
+  const text = `clocks go ${direction} to ${localText(atMs, timezone)}; first due from then on: ${next}`;
+  return { atMs, minutes, nextMs, text };
 }

@@ -6,7 +6,9 @@ import { checksum } from "../base/checksum.ts";
 import { limits } from "../limits.ts";
 import type { FileHealth } from "./damage.ts";
 import type { Files } from "./disk.ts";
-import { ScrubNote, unlessFailing } from "./scrub-note.ts";
+import { utf8Bytes } from "../base/bytes.ts";
+import { BugError } from "../base/errors.ts";
+import { sealed, unsealed } from "./quarantine.ts";
 
 /** A check can begin again at `offset`. */
 export type CheckedPart = { readonly offset: number; readonly length: number };
@@ -82,5 +84,42 @@ export class FileScrub {
 
   private sampleAt(name: string, offset: number): number {
     return checksum(this.files.read(name, offset, SAMPLE_BYTES));
+  }
+}
+
+// Where a scrub has got to, for the next process. It is only a hint: it is never synced, and isn't worth stopping a node for.
+
+const NOTE_MAX_BYTES = 4_096;
+
+export class ScrubNote<Position> {
+  private readonly files: Files;
+  private readonly name: string;
+
+  constructor(files: Files, name: string) {
+    this.files = files;
+    this.name = name;
+  }
+
+  read(): Position | undefined {
+    const bytes = unlessFailing(() => unsealed("scrub", this.name, this.files.read(this.name, 0, NOTE_MAX_BYTES)));
+    return bytes && (JSON.parse(Buffer.from(bytes).toString()) as Position);
+  }
+
+  write(position: Position): void {
+    this.clear();
+    unlessFailing(() => this.files.append(this.name, sealed(this.name, utf8Bytes(JSON.stringify(position)))));
+  }
+
+  clear(): void {
+    unlessFailing(() => this.files.size(this.name) > 0 && this.files.truncate(this.name, 0));
+  }
+}
+
+function unlessFailing<T>(act: () => T): T | undefined {
+  try {
+    return act();
+  } catch (error) {
+    if (error instanceof BugError) throw error;
+    return undefined;
   }
 }

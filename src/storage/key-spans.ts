@@ -1,7 +1,6 @@
 // Measures and divides spans of keys by the table files that hold them.
 
-import type { KeySpan, Table } from "./disk/table-format.ts";
-import { overlapping } from "./disk/tables.ts";
+import { overlapping, type KeySpan, type Table } from "./disk/table-format.ts";
 
 export function tableBytesIn(tables: readonly Table[], span: KeySpan): number {
   return overlapping(tables, span).reduce((sum, { bytes }) => sum + bytes, 0);

@@ -5,8 +5,7 @@ import { mayHoldDefinition } from "../jobs/endedrow.ts";
 import { coldKeys } from "../jobs/tables/cold.ts";
 import { erasureLimits } from "../limits/erasure.ts";
 import type { Kv } from "./disk.ts";
-import type { KeySpan, Table } from "./disk/table-format.ts";
-import { findOldVersions, overlapping } from "./disk/tables.ts";
+import { findOldVersions, overlapping, type KeySpan, type Table } from "./disk/table-format.ts";
 
 export type Purge = {
   readonly kv: Pick<Kv, "reclaim" | "tables">;

@@ -4,7 +4,7 @@
 // (S2) As in a real cluster, a dead node is declared lost when its lease expires. Until then, the clock advances one heartbeat at a time.
 
 import { DAY_MS } from "../base/duration.ts";
-import { PawlError } from "../base/errors.ts";
+import { assert, PawlError } from "../base/errors.ts";
 import { Queries } from "../cluster/answers/queries.ts";
 import { Timings } from "../cluster/figures/timings.ts";
 import { Leadership } from "../cluster/leading/leadership.ts";
@@ -31,9 +31,12 @@ import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
 import { verdictsOf } from "../handler/step-batches.ts";
 import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.ts";
-import { MemoryHistory, MemoryRows } from "./memory.ts";
 import { withChild } from "../api/workers/children.ts";
 import { nextTendingMs } from "../planner/workflow-changes.ts";
+import type { HistoryReader } from "../cluster/answers/stores.ts";
+import type { HistoryRow, HistorySink } from "../jobs/history.ts";
+import type { ColdRows } from "../jobs/tables/cold.ts";
+import type { KvRange } from "../storage/disk.ts";
 
 const never = Number.POSITIVE_INFINITY;
 /** This is long enough to mean "never", but still a small integer to V8. That lets `pace` share a hidden class with `usualPace`. */
@@ -375,5 +378,81 @@ export class SimulatedCluster {
     this.restMs = tokenCounter === this.startsSeen ? Math.min(DAY_MS, 2 * this.restMs) : limits.rereadMs;
     this.startsSeen = tokenCounter;
     return this.restMs;
+  }
+}
+
+// In-memory cold rows and history. Writes are never lost or delayed. To simulate such faults, use test/support/simdisk.ts.
+
+export class MemoryRows implements ColdRows {
+  readonly rows: Map<string, Uint8Array>;
+
+  constructor(rows: Iterable<[string, Uint8Array]> = []) {
+    this.rows = new Map(rows);
+  }
+
+  get(key: string): Uint8Array | undefined {
+    return this.rows.get(key);
+  }
+
+  put(key: string, value: Uint8Array): void {
+    this.rows.set(key, value);
+  }
+
+  add(key: string, value: Uint8Array): void {
+    assert(!this.rows.has(key), `${key} is added, but is there`);
+    this.put(key, value);
+  }
+
+  del(key: string): void {
+    this.rows.delete(key);
+  }
+
+  under(prefix: string): string[] {
+    return [...this.rows.keys()].filter((key) => key.startsWith(prefix)).sort();
+  }
+
+  async page({ gt = "", gte = "", lt = "\u{10ffff}", limit }: KvRange): Promise<[string, Uint8Array][]> {
+    const keys = [...this.rows.keys()].filter((key) => key > gt && key >= gte && key < lt).sort();
+    return keys.slice(0, limit).map((key) => [key, this.rows.get(key) as Uint8Array]);
+  }
+}
+
+/** Stores records by ordinal, starting at 1. */
+export class MemoryHistory implements HistorySink, HistoryReader {
+  /** Nothing ages out. */
+  readonly oldestDay = undefined;
+  private readonly rows: HistoryRow[] = [];
+  private readonly bySequence = new Map<number, HistoryRow>();
+
+  append(row: HistoryRow): void {
+    const copy = { ...row };
+    this.rows.push(copy);
+    if (copy.sequence !== 0) this.bySequence.set(copy.sequence, copy);
+  }
+
+  dropBefore(): void {
+    // Do nothing, because a simulation keeps its entire history.
+  }
+
+  record(ordinal: number): HistoryRow | undefined {
+    return this.rows[ordinal - 1];
+  }
+
+  find(sequence: number): { readonly row: HistoryRow } | undefined {
+    const row = this.bySequence.get(sequence);
+    return row && { row };
+  }
+
+  scan(query: Parameters<HistoryReader["scan"]>[0]): { readonly rows: readonly HistoryRow[]; readonly next: number | undefined } {
+    const { endingMask = -1, jobType, job, fromMs = -Infinity, toMs = Infinity, limit } = query;
+    const rows: HistoryRow[] = [];
+    for (let ordinal = Math.min(query.beforeOrdinal ?? Infinity, this.rows.length + 1) - 1; ordinal > 0; ordinal--) {
+      const row = this.rows[ordinal - 1] as HistoryRow;
+      const matchesJob = (jobType ?? row.jobType) === row.jobType && (job ?? row.job) === row.job;
+      const isInRange = row.scheduledAtMs < toMs && Math.max(row.scheduledAtMs, row.rangeToMs) >= fromMs;
+      if (matchesJob && isInRange && ((1 << row.ending) & endingMask) !== 0) rows.push(row);
+      if (rows.length === limit) return { rows, next: ordinal };
+    }
+    return { rows, next: undefined };
   }
 }

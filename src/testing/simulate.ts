@@ -4,7 +4,7 @@ import { superseding } from "../api/access/later-copies.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant, parseDuration } from "../base/time.ts";
 import { alertRoutes } from "../api/routes/alerts.ts";
-import type { Backend } from "../api/backend.ts";
+import type { Backend, OutputPart } from "../api/backend.ts";
 import { bulkRoutes } from "../api/bulk.ts";
 import { calendarRoutes } from "../api/routes/calendars.ts";
 import { deadLetterRoutes } from "../api/routes/dead-letters.ts";
@@ -19,29 +19,47 @@ import { backfillRoutes, operationRoutes } from "../api/routes/operations.ts";
 import { previewRoutes } from "../api/preview.ts";
 import { progressRoutes } from "../api/routes/progress.ts";
 import { queueRoutes } from "../api/routes/queues.ts";
-import type { Route } from "../api/registry.ts";
+import { callOf, type Route } from "../api/registry.ts";
 import { resultRoutes } from "../api/results/routes.ts";
 import { secretRoutes } from "../api/routes/secrets.ts";
 import { surveyRoutes } from "../api/routes/surveys.ts";
 import { whyRoutes } from "../api/why/routes.ts";
-import { createClient, type Client, type NewJob, type Transport, type Upstream } from "../client/index.ts";
+import {
+  createClient,
+  type Client,
+  type NewJob,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+  type Upstream,
+} from "../client/index.ts";
 import { upstreamsFirst } from "../client/dependency-order.ts";
 import { limits } from "../limits.ts";
 import { testingLimits } from "../limits/testing.ts";
-import type { System } from "../system.ts";
+import { realSystem, type System } from "../system.ts";
 import type { CallingWorker } from "../worker/remote/calls.ts";
 import { Vault } from "../worker/secrets/vault.ts";
-import { simulatedBackend } from "./backend.ts";
-import { SimulatedClock } from "./clock.ts";
+import { seeded, SimulatedClock } from "./clock.ts";
 import { SimulatedCluster } from "./cluster.ts";
-import { routeTransport } from "./door.ts";
-import { seeded } from "./eventqueue.ts";
 import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { collectResults, type SimulatedRun } from "./run.ts";
-import { Script, spanOf, invalidOption, type Failure, type Lasting, type TimeSpan } from "./script.ts";
-import { standIns, type SimulatedHandler, type StandInParts } from "./standins.ts";
-import { UserCodeRunner } from "./usercode.ts";
+import { invalidOption, Script, spanOf, type Failure, type Lasting, type TimeSpan } from "./script.ts";
+import { standIns, UserCodeRunner, type SimulatedHandler, type StandInParts } from "./standins.ts";
 import type { Supervisor } from "./handler-time.ts";
+import { Readable } from "node:stream";
+import type { TSchema } from "typebox";
+import { admin } from "../api/access/authentication.ts";
+import { BodyStream } from "../api/bodystream.ts";
+import { parseBody } from "../api/json.ts";
+import { problemOf } from "../api/problem.ts";
+import { bodyValidator, validator, type Validator } from "../api/validation.ts";
+import { version } from "../base/version.ts";
+import { answerFor } from "../cluster/overview.ts";
+import type { Answered, Change, ChangeOrigin, ChangeReply, Query } from "../jobs/views.ts";
+import { actorOf, keyOf } from "../api/requester.ts";
+import type { Executor } from "../worker/executor.ts";
+import { checkReferences } from "../worker/secrets/references.ts";
+import { ignoreErrors } from "../base/fallbacks.ts";
 
 export type SimulatedNode = { readonly slots?: number | undefined; readonly tags?: readonly string[] | undefined };
 
@@ -290,4 +308,153 @@ function routesOf(backend: Backend, system: System): readonly Route[] {
     ...secretRoutes(backend),
     ...calendarRoutes(backend, system),
   ];
+}
+
+// An in-process transport that calls the API's routes directly, with the same validation and errors as the server.
+
+/** Cached, because compiling a validator takes longer than most simulations. */
+const validators = new WeakMap<TSchema, Validator>();
+
+function validate(schema: TSchema, value: unknown, make: () => Validator): unknown {
+  const check = validators.get(schema) ?? make();
+  validators.set(schema, check);
+  const found = check(value);
+  if ("error" in found) throw found.error;
+  return found.value;
+}
+
+/** With `checksBodies`, it refuses what the server's parser would. */
+export function routeTransport(routes: readonly Route[], checksBodies = false): Transport {
+  const table = routes.map((row) => ({ row, pattern: patternOf(row.path) }));
+  return {
+    close: async () => undefined,
+    send: async (request) => {
+      const [path = "", search] = request.path.split("?", 2);
+      for (const { row, pattern } of table) {
+        const params = row.method === request.method ? pattern.exec(path)?.groups : undefined;
+        if (params !== undefined || (row.method === request.method && row.path === path))
+          return callRoute(row, request, params ?? {}, checksBodies, search);
+      }
+      throw new PawlError("unprocessable", `a simulated cluster doesn't support ${request.method} ${path}`);
+    },
+  };
+}
+
+function patternOf(path: string): RegExp {
+  return new RegExp(`^${path.replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)")}$`);
+}
+
+async function callRoute(
+  row: Route,
+  { path: url, headers, body }: TransportRequest,
+  found: Readonly<Record<string, string>>,
+  checksBodies: boolean,
+  search = "",
+): Promise<TransportResponse> {
+  try {
+    if (checksBodies && body !== undefined && !row.isList) checkBody(row, Buffer.from(body));
+    const params = Object.fromEntries(Object.entries(found).map(([name, value]) => [name, decodeURIComponent(value)]));
+    const query = validate(row.query, Object.fromEntries(new URLSearchParams(search)), () => validator(row.query, false));
+    const call = callOf(row, { params, headers, body: bodyOf(row, body), query, url }, admin, "");
+    const { status = 200, headers: replyHeaders, body: result } = await row.handle(call);
+    return toResponse(status, result, replyHeaders);
+  } catch (error) {
+    if (!(error instanceof PawlError)) throw error;
+    const { problem } = problemOf(error, row.change);
+    return toResponse(problem.status, problem);
+  }
+}
+
+function checkBody(row: Route, body: Uint8Array): void {
+  if (body.length > limits.bodyMaxBytes) throw new PawlError("too_large", `the body is larger than ${limits.bodyMaxBytes} bytes`);
+  parseBody(body, row.isSecret, row.opaqueFields);
+}
+
+function bodyOf({ body: schema, revised, isList }: Route, text: string | Uint8Array | undefined): unknown {
+  if (schema === undefined) return undefined;
+  if (isList) return new BodyStream(Readable.from([Buffer.from(text ?? "")]), realSystem);
+  const sent: unknown = text === undefined ? undefined : JSON.parse(String(text));
+  return validate(schema, sent, () => (revised === undefined ? validator(schema, true) : bodyValidator(schema, revised)));
+}
+
+function toResponse(status: number, body: unknown, headers: Readonly<Record<string, string | string[]>> = {}): TransportResponse {
+  return { status, header: (name) => [headers[name]].flat()[0], body: bytesOf(body) };
+}
+
+async function* bytesOf(body: unknown): AsyncGenerator<Uint8Array> {
+  if (body instanceof Uint8Array) yield body;
+  else if (body instanceof Readable) for await (const piece of body) yield Buffer.from(piece as string | Uint8Array);
+  else yield Buffer.from(typeof body === "string" ? body : JSON.stringify(body));
+}
+
+// Implements the API's Backend interface on a simulated cluster.
+
+const NAME = "simulation";
+const NONCE = new Uint8Array(12);
+
+export type SimulatedBackendParts = {
+  readonly cluster: SimulatedCluster;
+  readonly executors: ReadonlyMap<string, Executor>;
+  /** The job types that only workers run. */
+  readonly workerTypes: ReadonlySet<string>;
+  readonly vault: Vault;
+  isOver(): boolean;
+};
+
+function unsupported(what: string): PawlError {
+  return new PawlError("unprocessable", `a simulated cluster doesn't support ${what}`);
+}
+
+export function simulatedBackend({ cluster, executors, workerTypes, vault, isOver }: SimulatedBackendParts): Backend {
+  const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
+  const refuse = async (): Promise<never> => {
+    throw unsupported("membership changes or backups");
+  };
+  return {
+    change: (change, origin) => submitChange(cluster, isOver(), change, origin),
+    bulk: async (batch, origin) => {
+      const { index, refused = [], existing } = await submitChange(cluster, isOver(), { kind: "create_many", batch }, origin);
+      return { index, refused, existing };
+    },
+    query: async (query: Query): Promise<Answered> => {
+      if (query.kind === "cluster" || query.kind === "bodies" || query.kind === "space") throw unsupported("cluster status");
+      // There is no disk to wipe.
+      if (query.kind === "erasures")
+        return { answer: { kind: "erasures", erasures: [] }, appliedIndex: cluster.state.appliedIndex, ageMs: 0 };
+      // An operation goes on while somebody polls it, even if the clock stands still.
+      if (query.kind === "operations" && !isOver()) cluster.turn();
+      const core = { queries: cluster.queries, replica: cluster, wheel: cluster.wheel };
+      return { answer: await answerFor(query, core, leader, () => version), appliedIndex: cluster.state.appliedIndex, ageMs: 0 };
+    },
+    cluster: { change: refuse, checkRemoval: () => undefined, transfer: refuse, renewKey: refuse },
+    backup: refuse,
+    heartbeat: async (node, executionId, token) => cluster.heard(node, executionId, token),
+    logs: async (executionId): Promise<readonly OutputPart[]> => {
+      const found = await cluster.queries.answer({ kind: "execution", executionId }).catch(ignoreErrors());
+      const kept = found?.kind === "execution" && found.execution?.removal !== undefined ? [] : await cluster.outputs.readAll(executionId);
+      return kept.map(({ attempt, stream, text, omittedBytes }) => ({ attempt, stream, text, truncated: omittedBytes > 0 }));
+    },
+    usageOf: () => undefined,
+    subscribe: () => () => undefined,
+    loginState: () => ({ epoch: "", adminLogouts: "" }),
+    watchPrincipals: (changed) => changed([]),
+    health: () => ({ live: true, ready: true }),
+    metrics: refuse,
+    jobTypes: () => [...executors.keys(), ...workerTypes],
+    validatePayload: (jobType, payload, isAlert) => {
+      checkReferences(jobType, payload);
+      executors.get(jobType)?.validate(payload, isAlert);
+    },
+    // A fixed nonce is safe, because the ciphertext never leaves the simulation.
+    encrypt: async (namespace, name, value) => vault.encrypt(namespace, name, value, NONCE),
+    reencrypted: () => undefined,
+    canDecrypt: (namespace, name, ciphertext) => vault.decrypt(namespace, name, ciphertext) !== undefined,
+    clusterKeys: () => vault.clusterKeys,
+    memberApi: () => ({ selfId: NAME, clusterName: NAME, version }),
+  };
+}
+
+async function submitChange(cluster: SimulatedCluster, isOver: boolean, change: Change, origin: ChangeOrigin): Promise<ChangeReply> {
+  if (isOver) throw new PawlError("conflict", "the simulation is over: it is now read-only");
+  return cluster.change({ ...change, by: actorOf(origin, NAME) }, keyOf(origin));
 }

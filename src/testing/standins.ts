@@ -1,10 +1,10 @@
 // Stub executors for simulations. User handlers run as they would on a node. If an HTTP, shell, container or email job has no handler, the
 // stub validates the job and reports success without running it. A test therefore has no outside effects.
 
-import { messageOf } from "../base/errors.ts";
+import { messageOf, PawlError } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
-import { parseDuration } from "../base/time.ts";
-import type { System } from "../system.ts";
+import { formatDuration, parseDuration } from "../base/time.ts";
+import { realSystem, type System } from "../system.ts";
 import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "../worker/executor.ts";
 import { checkOrder } from "../worker/container/payload.ts";
 import { parseEmail } from "../worker/email/message.ts";
@@ -13,8 +13,7 @@ import { pluginExecutor, type HandlerContext } from "../worker/plugin.ts";
 import { parseRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { invalidOption, type Script } from "./script.ts";
-import type { UserCodeRunner } from "./usercode.ts";
-import { currentWait, handlerSupervisor, type Supervisor, type AttemptWork } from "./handler-time.ts";
+import { currentWait, handlerSupervisor, type AttemptWork, type Supervisor } from "./handler-time.ts";
 
 /** The usual handler context, plus access to simulated time. */
 export type SimulatedContext = HandlerContext & {
@@ -108,4 +107,94 @@ function callHandler(
 /** Waits in simulated time, and resolves early if the attempt is aborted. */
 export function delay(system: System, forMs: number, signal: AbortSignal): Promise<void> {
   return forMs <= 0 ? Promise.resolve() : pause(system, forMs, signal);
+}
+
+// Tracks calls to user code. Simulated time stays frozen until every call has returned or is waiting for simulated time.
+// (U1) A call that waits for real time or for its abort signal could hang forever. So each call has a timeout, whose error names the call.
+
+/** An upper bound on the length of Pawl's own promise chains. */
+const PROMISE_TURNS = 24;
+
+async function flushPromises(): Promise<void> {
+  for (let turns = 0; turns < PROMISE_TURNS; turns++) await Promise.resolve();
+}
+
+type Call = { readonly what: string; sleeps: number };
+
+export class UserCodeRunner {
+  private readonly patienceMs: number;
+  private readonly advice: string;
+  private readonly calls = new Set<Call>();
+  private setUpUntilMs: number | undefined;
+  private changed: () => void = () => undefined;
+
+  constructor(patienceMs: number, advice = "To let time pass, set the job's duration in `takes`, or await its context's `sleep`") {
+    this.advice = advice;
+    this.patienceMs = patienceMs;
+  }
+
+  /** Runs user code. `work` must pass any promise that depends on simulated time to `wait`, so that the clock can advance. */
+  async run<T>(what: string, work: (wait: (time: Promise<void>) => Promise<void>) => T | Promise<T>): Promise<T> {
+    const call: Call = { what, sleeps: 0 };
+    this.calls.add(call);
+    const wait = async (time: Promise<void>): Promise<void> => {
+      call.sleeps++;
+      this.changed();
+      await time;
+      call.sleeps--;
+    };
+    try {
+      return await work(wait);
+    } finally {
+      this.calls.delete(call);
+      this.changed();
+    }
+  }
+
+  /** Runs the function that submits the jobs. It is considered stuck if it goes too long without making a change through the API. */
+  async setUp(work: () => unknown): Promise<void> {
+    this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
+    await Promise.all([this.run("the function `jobs`", work), this.settle()]);
+    this.setUpUntilMs = undefined;
+  }
+
+  /** Throws if the setup function is stuck. A timer isn't enough, because a polling loop could keep it from firing. */
+  noteRequest(isChange: boolean): void {
+    if (this.setUpUntilMs === undefined) return;
+    if (!isChange && realSystem.monotonicMs() > this.setUpUntilMs) throw this.stuck();
+    if (!isChange) return;
+    this.setUpUntilMs = realSystem.monotonicMs() + this.patienceMs;
+    this.changed();
+  }
+
+  /** Waits until every call has returned or is sleeping. On a timeout, throws a PawlError that names the stuck call (U1). */
+  async settle(): Promise<void> {
+    await flushPromises();
+    while (this.busy !== undefined) {
+      await this.change();
+      await flushPromises();
+    }
+  }
+
+  private get busy(): Call | undefined {
+    for (const call of this.calls) if (call.sleeps === 0) return call;
+    return undefined;
+  }
+
+  private change(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const timer = realSystem.after(this.patienceMs, () => reject(this.stuck()));
+      this.changed = () => {
+        timer.cancel();
+        this.changed = () => undefined;
+        resolve();
+      };
+    });
+  }
+
+  private stuck(): PawlError {
+    const within = `within ${formatDuration(this.patienceMs)} of real time, and simulated time is stopped until it does`;
+    const instead = this.setUpUntilMs !== undefined ? "No job runs before it returns, so it can't wait for one" : this.advice;
+    return new PawlError("timeout", `${this.busy?.what} didn't finish ${within}. ${instead}. To wait longer, raise \`patience\``);
+  }
 }

@@ -1,8 +1,8 @@
 // The job library on a simulated cluster, whose clock moves only when the test says so.
 
-import { durationMsOf } from "../base/duration-option.ts";
-import { PawlError } from "../base/errors.ts";
-import { parseOutboxReceipt } from "../base/outbox-receipts.ts";
+import { durationMsOf } from "../base/duration.ts";
+import { messageOf, PawlError } from "../base/errors.ts";
+import { parseOutboxReceipt } from "../base/derived-ids.ts";
 import { formatDuration, formatInstant, parseInstant } from "../base/time.ts";
 import type { Client, Execution, TransportRequest } from "../client/index.ts";
 import { createConnection } from "../library/connection.ts";
@@ -18,12 +18,13 @@ import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
 import { testingLimits } from "../limits/testing.ts";
 import { realSystem, type System, type Timer } from "../system.ts";
-import { handlerSupervisor, releaseClock } from "./handler-time.ts";
+import { handlerSupervisor, releaseClock, type Supervisor } from "./handler-time.ts";
 import { byDueTime } from "./run.ts";
 import { Simulation, type SimulateOptions } from "./simulate.ts";
 import { delay, type StandInParts } from "./standins.ts";
-import { withStrictValues } from "./strict-values.ts";
 import { TestWorkers, type TestWorkersIo } from "./workers.ts";
+import { checkValue, opaque } from "../api/json.ts";
+import { resultOmitted } from "../handler/values.ts";
 
 /** Options for `testPawl`. */
 export type TestPawlOptions = Pick<SimulateOptions, "seed" | "nodes" | "setTime"> & {
@@ -279,4 +280,28 @@ function pause(delayMs: number, run: () => void): Timer {
   if (delayMs > libraryLimits.hotKeyMs) return realSystem.after(delayMs, run);
   queueMicrotask(run);
   return { cancel: () => undefined };
+}
+
+// Drops the results and checkpoints that the server wouldn't take from `work`.
+
+export function withStrictValues(supervisor: Supervisor): Supervisor {
+  return async (context, wait, run) => {
+    const save = (text: string): void => {
+      const problem = problemOf(text, "checkpoint");
+      if (problem === undefined) context.save?.(text);
+      else context.output.write("log", `warn not saved: ${problem}\n`);
+    };
+    const outcome = await supervisor({ ...context, save }, wait, run);
+    const problem = outcome.ok && outcome.result !== undefined ? problemOf(outcome.result, "result") : undefined;
+    return problem === undefined ? outcome : resultOmitted(`Pawl refused it (${problem})`, context);
+  };
+}
+
+function problemOf(text: string, what: string): string | undefined {
+  try {
+    checkValue(JSON.parse(text), what, opaque);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
 }

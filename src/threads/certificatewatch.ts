@@ -8,7 +8,7 @@ import type { CertificateEnd } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { checkCertificates, type CertificateTerm, type CertificateSettings } from "../net/certificatecheck.ts";
 import { loadTls, type TlsMaterial } from "../net/certificates.ts";
-import { unusedCertificateWarning } from "../net/unusedcertificates.ts";
+import { unusedCertificateWarning } from "../net/certificatefolder.ts";
 import type { System, Timer } from "../system.ts";
 
 type Log = { info(message: string): void; warn(message: string): void };

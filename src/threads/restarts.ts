@@ -2,15 +2,19 @@
 // leaves other failures to its service manager. An embedded node has none.
 // (F1) No in-memory state of the failed node is reused, and none of its handlers runs beside the next node.
 
-import type { Door } from "../api/http/startup-server.ts";
+import { doorOf, type Door } from "../api/http/startup-server.ts";
 import { backoffMs } from "../base/backoff.ts";
-import { PawlError, messageOf } from "../base/errors.ts";
-import { scaleOf, shortageOf, unlimitedSpace, type FreeSpace } from "../base/freespace.ts";
+import { messageOf, PawlError } from "../base/errors.ts";
+import { freeSpaceOf, scaleOf, shortageOf, unlimitedSpace, type FreeSpace } from "../base/freespace.ts";
 import { pause } from "../base/pause.ts";
 import { diskReserve, limits } from "../limits.ts";
 import { serviceLimits } from "../limits/services.ts";
 import type { RunningNode } from "../node.ts";
 import type { System } from "../system.ts";
+import { Readable } from "node:stream";
+import { problemOf } from "../api/problem.ts";
+import { createClient, type Transport, type TransportRequest, type TransportResponse } from "../client/index.ts";
+import type { Config } from "../config/config.ts";
 
 export type Life = Omit<RunningNode, "client" | "transport">;
 
@@ -25,7 +29,7 @@ export type RestartParts<T extends Life = Life> = {
 };
 
 /** Why no node is running. */
-export type Outage = { readonly cause: unknown; readonly refusal: PawlError; readonly isDiskFull: boolean };
+type Outage = { readonly cause: unknown; readonly refusal: PawlError; readonly isDiskFull: boolean };
 
 /** The share of the disk reserve that must be free before restarting. It doubles each time a restart runs out of space. */
 const FIRST_SHARE = 1 / 8;
@@ -184,4 +188,65 @@ export class Restarter<T extends Life> {
 /** Drops a stack trace, and the advice to restart the node by hand. */
 function withoutAdvice(error: unknown): string {
   return messageOf(error).replace(/(?:\n|[;.] [Cc]heck ).*/s, "");
+}
+
+// An embedded node that starts again after a failure, behind one client, transport and address.
+
+type RestartingParts = {
+  readonly system: System;
+  readonly listens: boolean;
+  readonly start: (config: Config, placeholder: Door | undefined) => Promise<RunningNode>;
+  readonly report: (message: string) => void;
+};
+
+type RestartingNode = Pick<RunningNode, "client" | "transport" | "apiAddress" | "failed" | "stop">;
+
+export async function startRestarting(given: Config, { system, listens, start, report }: RestartingParts): Promise<RestartingNode> {
+  let config = given;
+  const restarter: Restarter<RunningNode> = new Restarter({
+    system,
+    after: "any_failure",
+    freeSpace: () => freeSpaceOf(config.node.dataDir),
+    openDoor: async (refusal) => (listens ? doorOf(config, refusal) : undefined),
+    complain: ({ message }) => report(message),
+    start: async (placeholder) => {
+      const node = await start(config, placeholder);
+      if (restarter.outage !== undefined) report("the embedded node has restarted");
+      return node;
+    },
+  });
+  await restarter.start();
+  const { apiAddress } = restarter.current as RunningNode;
+  if (listens && config.api.port === 0) config = { ...config, api: { ...config.api, port: Number(new URL(apiAddress).port) } };
+  let ended: PawlError | undefined;
+  const failed = restarter.lastFailure();
+  void failed.then((reason) => (ended = new PawlError("unavailable", `this node has stopped permanently: ${messageOf(reason)}`)));
+  const transport: Transport = {
+    send: async (request) => {
+      const refusal = ended ?? (restarter.outage && refusalOf(restarter.outage, request));
+      return refusal === undefined ? (restarter.current as RunningNode).transport.send(request) : responseOf(refusal, request);
+    },
+    close: async () => undefined,
+  };
+  const stop = async (): Promise<void> => {
+    await restarter.stop();
+    ended ??= new PawlError("unavailable", "this node has stopped");
+  };
+  // Each node's transport adds its own token.
+  return { client: createClient({ transport, server: "http://embedded", token: "embedded" }), transport, apiAddress, failed, stop };
+}
+
+/** Clients retry `unavailable`, which suits workers and waits. A new job is refused at once, as it is on a disk that is nearly full. */
+function refusalOf({ refusal, isDiskFull }: Outage, { method, path }: TransportRequest): PawlError {
+  const addsJobs = method === "POST" && /^\/api\/v1\/jobs(?:\/batch)?(?:\?|$)/.test(path);
+  return isDiskFull && addsJobs ? new PawlError("disk_full", refusal.message) : refusal;
+}
+
+function responseOf(refusal: PawlError, { method }: TransportRequest): TransportResponse {
+  const { problem } = problemOf(refusal, method !== "GET");
+  return {
+    status: problem.status,
+    header: (name) => (name === "content-type" ? "application/problem+json" : undefined),
+    body: Readable.from([Buffer.from(JSON.stringify(problem))]),
+  };
 }

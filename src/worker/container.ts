@@ -8,21 +8,20 @@
 import { backoffMs } from "../base/backoff.ts";
 import { messageOf } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { EngineError, isOutage, read, wasNeverSent } from "./container/engine.ts";
+import { EngineError, isOutage, linesOf, read, wasNeverSent, type Engine } from "./container/engine.ts";
 import { ContainerStepError, pullReasonOf, reasonOf, step } from "./container/failures.ts";
 import { ContainerFiles, fileNamesFor } from "./container/files.ts";
-import { OutputDemuxer } from "./container/frames.ts";
-import { Meter } from "./container/usage.ts";
-import { checkOrder, resolveMounts, parseContainerSpec, type ContainerSpec } from "./container/payload.ts";
+import { checkOrder, parseContainerSpec, resolveMounts, type ContainerSpec } from "./container/payload.ts";
 import { labelsOf, newContainerName, removeContainer, signalContainer } from "./container/owner.ts";
 import { pull } from "./container/pull.ts";
-import { PollTimer } from "./container/poll-timer.ts";
-import type { EngineWatch, EngineOptions } from "./container/watch.ts";
-import { failedWith, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
+import type { EngineOptions, EngineWatch } from "./container/watch.ts";
+import { failedWith, type Executor, type OutputSink, type RunContext, type RunOutcome } from "./executor.ts";
 import { missingSecret } from "./secrets/references.ts";
 import { environmentOf } from "./shell/environment.ts";
 import { Usages } from "./shell/usage.ts";
 import { exitOutcome } from "./exit-codes.ts";
+import type { System, Timer } from "../system.ts";
+import type { Usage } from "../jobs/views.ts";
 
 /** The exit code after SIGKILL. */
 const KILLED = 137;
@@ -291,4 +290,141 @@ class Containers {
 
 function lost(error: string): RunOutcome {
   return { ok: false, error, isLost: true };
+}
+
+// Splits a container's multiplexed output into stdout and stderr. Each frame starts with an 8-byte header: the stream number, three zero
+// bytes and the length.
+
+const HEADER_BYTES = 8;
+const STDERR = 2;
+
+class OutputDemuxer {
+  private readonly output: OutputSink;
+  private readonly head = Buffer.alloc(HEADER_BYTES);
+  private headBytes = 0;
+  private left = 0;
+
+  constructor(output: OutputSink) {
+    this.output = output;
+  }
+
+  /** Forwards output immediately. Only an incomplete header is buffered. */
+  write(chunk: Uint8Array): void {
+    for (let at = 0; at < chunk.length;) {
+      if (this.left === 0) {
+        const taken = chunk.subarray(at, at + HEADER_BYTES - this.headBytes);
+        this.head.set(taken, this.headBytes);
+        this.headBytes += taken.length;
+        at += taken.length;
+        if (this.headBytes < HEADER_BYTES) return;
+        this.headBytes = 0;
+        this.left = this.head.readUInt32BE(4);
+      } else {
+        const text = chunk.subarray(at, at + this.left);
+        this.output.write(this.head[0] === STDERR ? "stderr" : "stdout", text);
+        this.left -= text.length;
+        at += text.length;
+      }
+    }
+  }
+}
+
+// Schedules the polls that read the checkpoint files of running containers.
+// (R1) A poll can cost the engine 250 ms of CPU. So only one container is polled at a time, with a pause after each poll.
+
+type ContainerPoll = () => Promise<void>;
+
+/** The minimum pause between polls, as a multiple of the last poll's duration. */
+const PAUSE_FACTOR = 10;
+
+export class PollTimer {
+  private readonly system: System;
+  /** Least recently polled first. */
+  private readonly looks = new Set<ContainerPoll>();
+  private timer: Timer | undefined;
+  private isLooking = false;
+
+  constructor(system: System) {
+    this.system = system;
+  }
+
+  /** `poll` must not throw. */
+  add(poll: ContainerPoll): void {
+    this.looks.add(poll);
+    this.plan(0);
+  }
+
+  remove(poll: ContainerPoll): void {
+    this.looks.delete(poll);
+    if (this.looks.size > 0) return;
+    this.timer?.cancel();
+    this.timer = undefined;
+  }
+
+  private plan(pauseMs: number): void {
+    if (this.isLooking || this.timer !== undefined || this.looks.size === 0) return;
+    const waitMs = Math.max(pauseMs, limits.containerLookMs / this.looks.size);
+    this.timer = this.system.after(waitMs, () => void this.lookAtNext());
+  }
+
+  private async lookAtNext(): Promise<void> {
+    this.timer = undefined;
+    const [next] = this.looks;
+    if (next === undefined) return;
+    this.looks.delete(next);
+    this.looks.add(next);
+    this.isLooking = true;
+    const beganMs = this.system.monotonicMs();
+    await next();
+    this.isLooking = false;
+    this.plan(PAUSE_FACTOR * (this.system.monotonicMs() - beganMs));
+  }
+}
+
+// Tracks a container's CPU and memory from the statistics that the engine streams every few seconds. Engines report nothing after exit, so
+// the last moments are missed, and very short runs aren't measured at all.
+
+type StatsSample = {
+  readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };
+  readonly memory_stats?: { readonly usage?: number; readonly stats?: Readonly<Record<string, number>> };
+};
+
+const NS_PER_MS = 1_000_000;
+const BYTES_PER_MIB = 2 ** 20;
+
+class Meter {
+  private readonly timer: Timer;
+  private readonly reading = new AbortController();
+  private cpuNs = 0;
+  private memoryBytes = 0;
+
+  /** Create this only after the container has started. */
+  constructor(engine: Engine, container: string, system: System) {
+    this.timer = system.after(limits.containerUsageAfterMs, () => void this.follow(engine, container));
+  }
+
+  end(): Usage | undefined {
+    this.timer.cancel();
+    this.reading.abort();
+    if (this.cpuNs === 0) return undefined;
+    const memoryMib = this.memoryBytes === 0 ? undefined : Math.ceil(this.memoryBytes / BYTES_PER_MIB);
+    return { cpuMs: Math.round(this.cpuNs / NS_PER_MS), memoryMib };
+  }
+
+  private async follow(engine: Engine, container: string): Promise<void> {
+    try {
+      const response = await engine.stream(`/containers/${container}/stats`, { query: { stream: "true" }, signal: this.reading.signal });
+      for await (const line of linesOf(response)) if (line.trim() !== "") this.take(JSON.parse(line) as StatsSample);
+    } catch {
+      // The container has exited, or this engine doesn't report statistics.
+      return;
+    }
+  }
+
+  private take({ cpu_stats: cpu, memory_stats: memory }: StatsSample): void {
+    const { inactive_file: idle, total_inactive_file: allIdle } = memory?.stats ?? {};
+    this.cpuNs = Math.max(this.cpuNs, cpu?.cpu_usage?.total_usage ?? 0);
+    // Exclude the reclaimable page cache, as `docker stats` does.
+    this.memoryBytes = Math.max(this.memoryBytes, (memory?.usage ?? 0) - (allIdle ?? idle ?? 0));
+  }
 }

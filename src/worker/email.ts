@@ -10,19 +10,21 @@ import { hostname } from "node:os";
 import type { SMTPSentMessageInfo } from "nodemailer";
 import type { MailAddress } from "../base/mailaddress.ts";
 import type { MailServer } from "../base/mailoauth.ts";
-import { formatAddress } from "../base/address.ts";
+import { formatAddress, isLoopback, type Address } from "../base/address.ts";
 import { messageOf as reasonOf } from "../base/errors.ts";
 import { allAuthorities, isUnknownAuthority } from "../base/outgoing-http.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
-import { connector } from "./email/connection.ts";
 import { mailFailureText, quotedReply, type MailFailure } from "./email/failures.ts";
 import { buildEmail, parseEmail, type EmailMessage } from "./email/message.ts";
 import { AccessTokens, TokenFailure } from "./email/oauth.ts";
-import { Recipients } from "./email/recipients.ts";
-import { greetingName, requiresTls } from "./email/session.ts";
 import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { Mask } from "./secrets/mask.ts";
+import dns from "node:dns";
+import { connect, isIP, type LookupFunction, type Socket } from "node:net";
+import { NameResolver } from "./http/dns.ts";
+import { domainToASCII } from "node:url";
+import { checkpointText } from "../handler/values.ts";
 
 export type EmailOptions = {
   readonly server: MailServer;
@@ -172,4 +174,86 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
     const listener = addAbortListener(signal, () => reject(signal.reason));
     void work.then(resolve, reject).finally(() => listener[Symbol.dispose]());
   });
+}
+
+// Connects to the mail server using the system resolver, because Nodemailer's resolver would query DNS before /etc/hosts.
+
+type ConnectCallback = (error: Error | null, opened?: { readonly connection: Socket }) => void;
+
+/** How long to try each of the server's addresses. Node's default of 250 ms is too short for a distant server. */
+const ADDRESS_TIMEOUT_MS = limits.emailConnectTimeoutMs / 4;
+
+/** Errors use Nodemailer's codes so that failures.ts recognizes them. */
+export function connector({ host, port }: Address): (options: unknown, done: ConnectCallback) => void {
+  // Allow only one lookup at a time, because a hung lookup ties up a thread in the pool that LevelDB uses.
+  const names = new NameResolver({ system: realSystem, resolve: dns.lookup, ownMax: 1 });
+  const lookup: LookupFunction = (name, options, found) => {
+    names.find(name, { ...options, all: true }, (error, addresses) => found(error, error === null ? [...addresses] : []));
+  };
+  return (_, done) => {
+    const socket = connect({ host, port, lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS });
+    const timer = realSystem.after(limits.emailConnectTimeoutMs, () => socket.destroy(new Error("timed out")));
+    const fail = ({ code, message }: NodeJS.ErrnoException): void => {
+      timer.cancel();
+      done(Object.assign(new Error(message), code === undefined ? { code: "ETIMEDOUT" } : { code: "ESOCKET", originalCode: code }));
+    };
+    socket.once("error", fail).once("connect", () => {
+      timer.cancel();
+      done(null, { connection: socket.off("error", fail) });
+    });
+  };
+}
+
+// Tracks which recipients have received a message. The list is saved as the execution's checkpoint, so that a retry on any node can skip
+// them. It holds indexes into payload.to, because the addresses could be too long to store or could come from a secret.
+
+export class Recipients {
+  private readonly all: readonly MailAddress[];
+  private readonly save: RunContext["save"];
+  private readonly delivered: Set<number>;
+
+  constructor(all: readonly MailAddress[], { checkpoint, save }: RunContext) {
+    this.all = all;
+    this.save = save;
+    const saved = (JSON.parse(checkpoint ?? "null") as { readonly delivered?: unknown } | null)?.delivered;
+    this.delivered = new Set([...all.keys()].filter((position) => Array.isArray(saved) && saved.includes(position)));
+  }
+
+  get count(): number {
+    return this.all.length;
+  }
+
+  get deliveredCount(): number {
+    return this.delivered.size;
+  }
+
+  get pending(): string[] {
+    return this.all.filter((_, position) => !this.delivered.has(position)).map(({ address }) => address);
+  }
+
+  /** Records the addresses that the server accepted in a partial delivery. */
+  noteDelivered(accepted: readonly string[]): void {
+    const mailboxes = new Set(accepted.map(mailboxOf));
+    for (const [position, { address }] of this.all.entries()) if (mailboxes.has(mailboxOf(address))) this.delivered.add(position);
+    this.save?.(checkpointText({ delivered: [...this.delivered] }));
+  }
+}
+
+/** Normalizes an address, since it may be sent with its local part quoted or its domain in Punycode. */
+function mailboxOf(address: string): string {
+  const [local = "", domain = ""] = address.split("@");
+  return `${local.replaceAll('"', "")}@${domainToASCII(domain) || domain.toLowerCase()}`;
+}
+
+// Chooses the host name for the SMTP greeting, and decides whether TLS is required.
+
+/** Many servers require a domain in the greeting. Uses the host name if it is fully qualified, or else the sender's domain. */
+export function greetingName(hostname: string, from: MailAddress): string | undefined {
+  const names = [hostname, from.address.split("@").at(-1) ?? ""].map((name) => domainToASCII(name));
+  return names.find((name) => name.includes(".") && isIP(name) === 0 && !/^localhost\.|\.local(?:domain)?$/.test(name));
+}
+
+/** Logging in requires TLS. Otherwise an attacker on the network could strip the STARTTLS offer and read the credentials. */
+export function requiresTls({ host, tls }: { readonly host: string; readonly tls: string }, hasLogin: boolean): boolean {
+  return tls === "required" || (tls === "offered" && hasLogin && !isLoopback(host));
 }

@@ -19,7 +19,7 @@ import { handlerExecutor, loadPlugins } from "./plugin.ts";
 import { shellExecutor } from "./shell.ts";
 import { Cgroups } from "./shell/cgroups.ts";
 import type { Account } from "../base/children.ts";
-import { killLeftovers } from "./shell/orphans.ts";
+import { killLeftovers } from "./shell/kill.ts";
 import { Pipes } from "./shell/pipes.ts";
 import { processTable } from "./shell/processes.ts";
 import type { ProcessTable } from "./shell/processes.ts";

@@ -4,18 +4,20 @@
 import { BugError, messageOf } from "../base/errors.ts";
 import { urlSecretOf } from "../definition/secret-addresses.ts";
 import { limits } from "../limits.ts";
-import type { System } from "../system.ts";
+import type { System, Timer } from "../system.ts";
 import { latenessOf, withoutFindings, type Investigate } from "./alerts/context.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { DecodedOutput } from "./output/encoding.ts";
 import { OpenedSecrets } from "./secrets/attempt-secrets.ts";
 import type { Vault } from "./secrets/vault.ts";
 import type { StartDetails } from "./startdetails.ts";
+import { formatDuration } from "../base/time.ts";
+import type { PodLink } from "./pod-link.ts";
 
 type Options = { readonly system: System; readonly vault: Pick<Vault, "decrypt">; readonly investigate?: Investigate | undefined };
 
 /** When an attempt last showed activity, and how long it may stay silent before it times out. */
-export type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
+type Pulse = { heardAtMs: number; readonly silentMaxMs: number };
 
 /**
  * Runs an attempt. If the attempt sends an alert, the details of the failed runs are fetched first. The fetch gets at most a quarter of the
@@ -111,4 +113,48 @@ function finished(answer: Promise<RunOutcome> | RunOutcome, last: (outcome: RunO
 export function failureOf(error: unknown): RunOutcome {
   if (error instanceof BugError) throw error;
   return failedWith(messageOf(error));
+}
+
+// What the runner knows about an attempt that it holds, and how that decides the attempt's ending.
+
+/** One attempt whose executor did not answer at once. */
+export type RunnerAttempt = {
+  readonly jobId: string;
+  readonly executionId: string;
+  readonly sequence: number;
+  readonly token: number;
+  readonly startAtMs: number;
+  /** Monotonic. */
+  deadlineMs: number;
+  readonly timeoutMs: number;
+  /** Where its job asks for signs of life. */
+  readonly pulse: Pulse | undefined;
+  readonly controller: AbortController;
+  readonly pod: PodLink | undefined;
+  timer: Timer | undefined;
+  /** Why it was aborted, and so how it ends. */
+  verdict: "timeout" | "silent" | "cancelled" | "given_back" | undefined;
+  readonly deliverOnce: boolean;
+  /** A handler can't be killed, so it is waited for after a stop, and its success stands (handler/stops.ts). */
+  readonly isHandler: boolean;
+  /** A workflow waits for its aborted steps itself. */
+  isWorkflow: boolean;
+  readonly isAlert: boolean;
+  readonly isRequest: boolean;
+  reported: boolean;
+  isHung?: boolean;
+};
+
+export function verdictOn({ verdict, pod, isHandler }: RunnerAttempt, outcome: RunOutcome): RunnerAttempt["verdict"] {
+  if (outcome.endedBeforeStop === true || (isHandler && outcome.ok)) return undefined;
+  if (verdict === "cancelled" || verdict === "given_back") return verdict;
+  // Its time ran out while it was still connecting.
+  if (!outcome.ok && outcome.isUnsent === true) return undefined;
+  if (outcome.deadline !== undefined) return outcome.deadline === "met" ? undefined : "timeout";
+  // The pod of an overdue attempt that is gone, or didn't exit by itself, was probably stopped by its last worker.
+  return pod?.host.overdueSinceMs !== undefined && (outcome.ok || outcome.isLost === true) ? "timeout" : verdict;
+}
+
+export function silenceOf({ pulse }: RunnerAttempt): string {
+  return `no heartbeat for ${formatDuration(pulse?.silentMaxMs ?? 0)}`;
 }

@@ -1,11 +1,11 @@
 // Owns: the memory of running commands that can outlive this process. One small file for each, named by the number of its session, in the
-// data folder; written before the command runs, removed after its end. What became of them is the business of shell/orphans.ts.
+// data folder; written before the command runs, removed after its end. What became of them is the business of shell/kill.ts.
 // (J1) A record is written before the command may run. It needs no sync: it must survive the end of this process, not of the
 //      machine, with which the commands end too; a record of an earlier boot is recognised by the boot id.
 
 import fs from "node:fs";
 import path from "node:path";
-import { checkedJson, soundJson } from "../base/checked-json.ts";
+import { checkedJson, soundJson } from "../base/one-bit.ts";
 
 export type CommandRecord = {
   /** Number of the process group and session, which is the number of the first process. */

@@ -19,7 +19,7 @@ import { chosenSettings } from "../definition/chosen-settings.ts";
 import type { HostAdvice } from "../handler/advice.ts";
 import { runHandler } from "../handler/run.ts";
 import { payloadWith } from "./inputs.ts";
-import { UnreadablePayload } from "../handler/unreadable.ts";
+import { UnreadablePayload } from "../handler/errors.ts";
 
 export type { HandlerLogger } from "../handler/context.ts";
 

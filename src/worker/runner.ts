@@ -16,11 +16,9 @@
 
 import type { System } from "../system.ts";
 import type { Investigate } from "./alerts/context.ts";
-import { Checkpoints } from "./checkpoints.ts";
-import type { SendCheckpoint } from "./checkpoints.ts";
+import { Checkpoints, stepDisplay, throttledProgress, type SendCheckpoint } from "./checkpoints.ts";
 import type { Executor, Logger, RunContext, RunOutcome, StepHost } from "./executor.ts";
-import { silenceOf, verdictOn, type RunnerAttempt as Attempt } from "./held-attempt.ts";
-import { failureOf, invoke, listening } from "./invoke.ts";
+import { failureOf, invoke, listening, silenceOf, verdictOn, type RunnerAttempt as Attempt } from "./invoke.ts";
 import { replayNumber } from "./output/replays.ts";
 import type { OutputStore } from "./outputs.ts";
 import { PodLink, type WritePod } from "./pod-link.ts";
@@ -39,7 +37,6 @@ import { failedWith, NODE_IS_LEAVING } from "./executor.ts";
 import { ResultColumns, snoozeText } from "./results.ts";
 import { detailsOf, hasDetails, runIdsOf } from "./startdetails.ts";
 import type { LiveReport } from "../jobs/results.ts";
-import { stepDisplay, throttledProgress } from "./progress.ts";
 import { StepBatches, type SendSteps } from "../handler/step-batches.ts";
 import { stopReason } from "../handler/stops.ts";
 import { targetLimits } from "../limits/targets.ts";

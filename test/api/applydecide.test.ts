@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decide, type ItemDecision } from "../../src/api/apply/decide.ts";
-import { fieldChanges } from "../../src/api/apply/field-diff.ts";
-import { jobFields, parseItem, type WantedItem } from "../../src/api/apply/desired-state.ts";
+import { fieldChanges, jobFields, parseItem, type WantedItem } from "../../src/api/apply/desired-state.ts";
 import type { Requester } from "../../src/api/access/authentication.ts";
 import { patched, type JobPatch, type JobSpec } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";

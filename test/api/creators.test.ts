@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onlyCreator } from "../../src/api/revisions/creators.ts";
+import { onlyCreator } from "../../src/api/revisions/routes.ts";
 import { auditPage } from "../../src/cluster/answers/auditpage.ts";
 import { limits } from "../../src/limits.ts";
 import { coldOf } from "../cluster/answering.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { parseItem } from "../../src/api/apply/desired-state.ts";
 import { parseDuration } from "../../src/base/time.ts";
 import { changeText } from "../../src/cli/apply/print-plan.ts";
-import { normalizeJob } from "../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../src/cli/import/existing.ts";
 import { everything } from "../../src/jobs/access.ts";
 
 const known = { jobTypes: () => ["noop"], validatePayload: () => undefined };

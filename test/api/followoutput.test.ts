@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outputSince } from "../../src/api/responses/output-delta.ts";
+import { outputSince } from "../../src/api/routes/follow-output.ts";
 import type { ExecutionView } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";

@@ -84,6 +84,6 @@ for (const open of [networkTransport, httpTransport]) {
     const before = [...(await Promise.all([200, 200, 200].map(get))), await get(503)];
     const after = await get(200);
     assert.ok(!before.includes(after));
-    assert.equal(after.split(" ")[0], `pawl/${version}`, "update src/base/user-agent.ts");
+    assert.equal(after.split(" ")[0], `pawl/${version}`, "update src/base/version.ts");
   });
 }

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { specBytes, specText } from "../../src/definition/stored.ts";
-import type { ChangeHistory } from "../../src/jobs/past.ts";
-import { undoOf } from "../../src/jobs/undo.ts";
+import { undoOf, type ChangeHistory } from "../../src/jobs/past.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { ask, face, NOW_MS } from "./harness.ts";
 

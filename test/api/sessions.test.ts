@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LightMyRequestResponse } from "fastify";
-import { Logins } from "../../src/api/access/login-tokens.ts";
-import { Signers } from "../../src/api/access/signers.ts";
+import { Logins, Signers } from "../../src/api/access/login-tokens.ts";
 import { createApi, type Api } from "../../src/api/server.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { epochOf, RESTORED_PREFIX } from "../../src/jobs/loginstate.ts";

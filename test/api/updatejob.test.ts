@@ -3,8 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
-import { isCompletePatch } from "../../src/api/job-input/complete-patch.ts";
+import { isCompletePatch, mergedChange } from "../../src/api/job-input/merge-patch.ts";
 import { limits } from "../../src/limits.ts";
 import fc from "../support/fc.ts";
 import { ask, face, type Face } from "./harness.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBody } from "../../src/api/json.ts";
 import { validReport } from "../../src/api/workers/reports.ts";
-import { validResults } from "../../src/api/workers/socket-requests.ts";
+import { validResults } from "../../src/api/workers/websockets.ts";
 import { reportFields } from "../../src/api/workers/take-route.ts";
 import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { headCommit, compareCommits, type RunGit } from "../../src/cli/apply/git-commit.ts";
+import { headCommit, compareCommits, type RunGit } from "../../src/cli/apply/run.ts";
 
 const commit = (id: string, second: number) => ({ id, committed_at: `2026-11-21T09:30:0${second}.000Z` });
 const knowsNothing: RunGit = () => undefined;

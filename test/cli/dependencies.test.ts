@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobGraph } from "../../src/client/index.ts";
-import { graphTable } from "../../src/cli/format/graph.ts";
+import { graphTable } from "../../src/cli/commands/graph.ts";
 import { fakeServer, ranWith, type Canned, type Ran } from "./helpers.ts";
 
 const AT = "2026-11-21T09:00:00.000Z";

@@ -12,10 +12,9 @@ import {
   type MemberStatus,
   type NodeFacts,
 } from "../../src/cli/deploy/facts.ts";
-import { destinationOf } from "../../src/cli/deploy/destination.ts";
+import { destinationOf } from "../../src/cli/deploy/run.ts";
 import { startsEmpty } from "../../src/cli/deploy/empty-start.ts";
-import { forecast } from "../../src/cli/deploy/forecast.ts";
-import { nextStep } from "../../src/cli/deploy/planner.ts";
+import { forecast, nextStep } from "../../src/cli/deploy/planner.ts";
 import { installed, requires } from "../support/requires.ts";
 import { folder, ranWith } from "./helpers.ts";
 

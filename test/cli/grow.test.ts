@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseJobCount, jobsLine } from "../../src/cli/commands/grow.ts";
+import { parseJobCount, jobsLine } from "../../src/cli/commands/cluster-status.ts";
 import type { Cluster, ClusterMember } from "../../src/client/index.ts";
 
 test("the number of jobs is given in millions or in full", () => {

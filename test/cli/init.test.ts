@@ -21,7 +21,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { findConnection } from "../../src/cli/connection.ts";
 import { planCertificates, planFrom, readFolder, type FolderPlan } from "../../src/cli/install/from-folder.ts";
-import { planUninstall } from "../../src/cli/install/uninstall.ts";
+import { planUninstall } from "../../src/cli/commands/install.ts";
 import type { Config } from "../../src/config/config.ts";
 import { NOW_MS, folder, ranWith, stillSystem, type Ran } from "./helpers.ts";
 import { FakeMachine } from "./fake-machine.ts";

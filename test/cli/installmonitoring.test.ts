@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { test, type TestContext } from "node:test";
 import { parse } from "yaml";
-import { scrapeText } from "../../src/cli/monitoring/scrape.ts";
+import { scrapeText } from "../../src/cli/monitoring/rules.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const PROMETHEUS = ["install", "--for", "prometheus"];

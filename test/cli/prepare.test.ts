@@ -6,7 +6,7 @@ import { copyFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from "
 import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
-import { sourceDockerfile } from "../../src/cli/install/docker.ts";
+import { sourceDockerfile } from "../../src/cli/install/plan.ts";
 import { claimIdentity, noteAccepted } from "../../src/config/identity.ts";
 import { readStandstill } from "../../src/config/standstill.ts";
 import { pageAt } from "../docs/pages.ts";

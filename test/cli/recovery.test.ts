@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { checkedJson } from "../../src/base/checked-json.ts";
+import { checkedJson } from "../../src/base/one-bit.ts";
 import { claimIdentity } from "../../src/config/identity.ts";
 import { checkStandstill, readStandstill, writeStandstill } from "../../src/config/standstill.ts";
 import { limits } from "../../src/limits.ts";

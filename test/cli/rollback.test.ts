@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { findHazards, type RestoredJob } from "../../src/cli/rollback/hazards.ts";
+import { findHazards, type RestoredJob } from "../../src/cli/rollback/takeover.ts";
 import { limits } from "../../src/limits.ts";
 import { fakeServer, folder, ranWith, type Canned, type FakeServer } from "./helpers.ts";
 

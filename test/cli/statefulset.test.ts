@@ -7,8 +7,15 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { addressesOf, writeCertificate, type MemberPod } from "../../src/cli/kubernetes/member-files.ts";
-import { leaveIfScaledDown, listedMembers, prepareVolume, type PodContext } from "../../src/cli/kubernetes/membership.ts";
+import {
+  addressesOf,
+  leaveIfScaledDown,
+  listedMembers,
+  prepareVolume,
+  writeCertificate,
+  type MemberPod,
+  type PodContext,
+} from "../../src/cli/kubernetes/membership.ts";
 import type { Release } from "../../src/cli/kubernetes/release.ts";
 import { output, type Io } from "../../src/cli/output.ts";
 import { createClient, type Transport, type TransportRequest } from "../../src/client/index.ts";

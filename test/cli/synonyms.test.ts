@@ -7,8 +7,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { commandNames } from "../../src/cli/parser/command-groups.ts";
-import { optionSections } from "../../src/cli/parser/help-sections.ts";
-import { hints, nouns, phrases } from "../../src/cli/parser/synonyms.ts";
+import { optionSections } from "../../src/cli/parser/help.ts";
+import { hints, nouns, phrases } from "../../src/cli/parser/rewrite-args.ts";
 import { fakeServer, folder, ranWith, type Canned } from "./helpers.ts";
 
 /** Returns a function that runs a command line against a server with no jobs, and captures its requests and output. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorPattern, normalizeError } from "../../src/cluster/answers/stats/error-patterns.ts";
+import { errorPattern, normalizeError } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
 
 test("failures are one kind when only numbers or ids differ, but not when the exit code or status does", () => {
   const alike = [

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LogAge } from "../../src/cluster/upkeep/log-age.ts";
+import { LogAge } from "../../src/cluster/upkeep/log-retention.ts";
 import { HOUR } from "../jobs/machine.ts";
 
 /** The hours at which the log rolls, if it gets a new segment every hour until `busyHours`. */

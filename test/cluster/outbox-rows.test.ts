@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { receiptOfRow } from "../../src/cluster/answers/results/outbox-rows.ts";
+import { receiptOfRow } from "../../src/cluster/answers/results/outcome.ts";
 import { at, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 
 /** Another caller sent a row at noon, and its job finished 10 seconds later. The upgrade came after another 10. */

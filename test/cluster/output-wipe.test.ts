@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { executionId } from "../../src/base/token.ts";
-import { wipeOutput, type OutputWipeParts } from "../../src/cluster/bodies/output-wipe.ts";
+import { wipeOutput, type OutputWipeParts } from "../../src/cluster/bodies/wiper.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { Machine } from "../jobs/machine.ts";

@@ -8,8 +8,8 @@ import { firstPlaceOf } from "../../src/jobs/bodies.ts";
 import { Segments } from "../../src/jobs/tables/segments.ts";
 import { limits } from "../../src/limits.ts";
 import { BodyStore } from "../../src/storage/bodies.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
-import { MemoryRows } from "../../src/testing/memory.ts";
+import { seeded } from "../../src/testing/clock.ts";
+import { MemoryRows } from "../../src/testing/cluster.ts";
 import { SimStorage } from "../support/simdisk.ts";
 
 const RESERVE = limits.diskReserveBytes;

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mayContain, TextFilterWriter, textHashes } from "../../src/cluster/answers/search/textfilter.ts";
+import { mayContain, TextFilterWriter, textHashes } from "../../src/cluster/answers/search/namefilter.ts";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { Rights } from "../../src/jobs/access.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headlineOf } from "../../src/dashboard/overview/headline.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { isExecuting, isFinished, kinds, newModel, ownRuns, type Model, type Subject } from "../lifecycle/model.ts";
 import { play, type MoveName } from "../lifecycle/moves.ts";
 import { pathsOf, randomSequence } from "../lifecycle/sequences.ts";

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { presentLive } from "../../src/api/routes/stats.ts";
 import type { Live } from "../../src/client/types.ts";
-import { CachedQuery } from "../../src/cluster/answers/cachedquery.ts";
+import { CachedQuery } from "../../src/cluster/answers/stats/heldback.ts";
 import { figuresFor } from "../../src/cluster/overview.ts";
 import { badgesOf, headlineOf } from "../../src/dashboard/overview/headline.ts";
 import type { WhenSpec } from "../../src/definition/spec.ts";

@@ -7,7 +7,7 @@ import { mergedChange } from "../../src/api/job-input/merge-patch.ts";
 import { jobPatchOf, jobSpecOf } from "../../src/api/parse.ts";
 import type { JobChangeBody, NewJobBody } from "../../src/api/schemas.ts";
 import { typedValues } from "../../src/cli/flags/job-fields.ts";
-import { differences, normalizeJob } from "../../src/cli/import/compare.ts";
+import { differences, normalizeJob } from "../../src/cli/import/existing.ts";
 import type { Job } from "../../src/client/index.ts";
 import { showFields } from "../../src/definition/convert.ts";
 import { patched, type JobSpec } from "../../src/definition/spec.ts";

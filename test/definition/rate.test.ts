@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nextFreeAtMs, opensAtMs, type Rate } from "../../src/definition/rate.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { mostInPeriod } from "../sim/progress-oracle.ts";
 import { seeds } from "../support/seeds.ts";
 

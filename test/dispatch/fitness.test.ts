@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MainThreadProbe } from "../../src/cluster/health/own-symptoms.ts";
-import { Failures } from "../../src/dispatch/failures.ts";
-import { NodeFitness } from "../../src/dispatch/fitness.ts";
+import { Failures, NodeFitness } from "../../src/dispatch/fitness.ts";
 import { abilityBit } from "../../src/jobs/abilities.ts";
 import { openLog } from "../../src/jobs/apply/steplife.ts";
 import { setWaits } from "../../src/jobs/apply/waits.ts";

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sourceDockerfile } from "../../src/cli/install/docker.ts";
+import { sourceDockerfile } from "../../src/cli/install/plan.ts";
 import { rulesText } from "../../src/cli/monitoring/rules.ts";
 import { openApiDocument, pythonFiles } from "../python/generator.ts";
 import { isManifestCurrent, manifestFile, renderManifest, rulesFile } from "./chart.ts";

@@ -9,7 +9,7 @@ import { json } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import type { Client } from "../../src/client/index.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { until, type RealCluster } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
 import type { StartedCommand, Workspace } from "./workspace.ts";

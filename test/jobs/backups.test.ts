@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { backupJobSpec } from "../../src/api/backups/job-spec.ts";
+import { backupJobSpec } from "../../src/api/backups/routes.ts";
 import { executionId } from "../../src/base/token.ts";
 import { BACKUP_JOB as jobId, BACKUP_SECRET, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../../src/definition/backup-job.ts";
 import { judge } from "../../src/planner/authorization.ts";

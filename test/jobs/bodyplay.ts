@@ -1,7 +1,7 @@
 // Plays the lives of one-off jobs on a state machine, and reads what callers would see of them.
 
 import assert from "node:assert/strict";
-import { storedRevisions } from "../../src/api/revisions/history.ts";
+import { storedRevisions } from "../../src/api/revisions/routes.ts";
 import { DAY_MS } from "../../src/base/duration.ts";
 import { executionId } from "../../src/base/token.ts";
 import { Expiry } from "../../src/cluster/upkeep/expiry.ts";

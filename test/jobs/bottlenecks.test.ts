@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LoadWatch, type LoadSample } from "../../src/cluster/health/load-watch.ts";
+import { LoadWatch, type LoadSample } from "../../src/cluster/health/exchange.ts";
 import { loadSentences } from "../../src/descriptions/load.ts";
 import { heldRuns, judgeBottlenecks, type HeldRuns, type LoadFacts } from "../../src/jobs/health/bottlenecks.ts";
 import type { MemberLoad } from "../../src/jobs/health/load.ts";

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "../../src/jobs/command.ts";
 import { specBytes } from "../../src/definition/stored.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { drawGraph, FIRST_JOB, pick, type Graph } from "../sim/chaingraph.ts";
 import { ChainJudge } from "../sim/chainjudge.ts";
 import { recordsByEvent } from "../sim/followers.ts";

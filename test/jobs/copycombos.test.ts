@@ -8,7 +8,7 @@ import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { judge } from "../../src/planner/authorization.ts";
-import { skippingOf } from "../../src/planner/upcoming.ts";
+import { skippingOf } from "../../src/planner/skips.ts";
 import { boot, everywhere, Play, web } from "./copyplay.ts";
 import { at, HOUR, hourly, NOON, SECOND, spec } from "./machine.ts";
 

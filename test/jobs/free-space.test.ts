@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
-import { databaseUse } from "../../src/cluster/bodies/database-use.ts";
-import { planDrop } from "../../src/cluster/bodies/drop-plan.ts";
+import { databaseUse, planDrop } from "../../src/cluster/bodies/drop-plan.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import type { DatabaseUse, DropPlan } from "../../src/jobs/space.ts";

@@ -17,7 +17,7 @@ import type { Reply } from "../../src/jobs/reply.ts";
 import type { ClassSpec, JobSpec, ScheduleSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { ignoring, lane, State, timerMemory } from "../../src/jobs/state.ts";
 import type { Capacity } from "../../src/jobs/state.ts";
-import { MemoryRows as MapRows } from "../../src/testing/memory.ts";
+import { MemoryRows as MapRows } from "../../src/testing/cluster.ts";
 import { Wheel } from "../../src/wheel/wheel.ts";
 import { MemoryBodies } from "../../src/jobs/bodies.ts";
 

@@ -2,15 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { storedRevisions, specOfRevision, revisionHistory } from "../../src/api/revisions/history.ts";
+import { storedRevisions, specOfRevision, revisionHistory } from "../../src/api/revisions/routes.ts";
 import { utf8Bytes, utf8Text } from "../../src/base/bytes.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { ownCommit, type SetRow } from "../../src/jobs/managed.ts";
-import { readChanges } from "../../src/jobs/past.ts";
+import { applyUndo, readChanges, undoOf } from "../../src/jobs/past.ts";
 import { findSet } from "../../src/jobs/tables/managedrows.ts";
-import { applyUndo, undoOf } from "../../src/jobs/undo.ts";
 import type { JobView } from "../../src/jobs/views.ts";
 import { showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";

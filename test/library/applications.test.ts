@@ -5,7 +5,7 @@ import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { Retry, connect, defineJob } from "../../src/library/index.ts";
 import { Lifetime } from "../../src/library/lifetime.ts";
-import { ProcessWorkers } from "../../src/library/node/process-workers.ts";
+import { ProcessWorkers } from "../../src/library/node/work.ts";
 import { TestSystem } from "../worker/fixtures.ts";
 import { Scripted } from "./support.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CallPromise } from "../../src/handler/call-promise.ts";
+import { CallPromise } from "../../src/handler/call-history.ts";
 
 class Subclass extends Promise<unknown> {
   static override readonly [Symbol.species] = Promise;

@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../src/client/transport.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { Application } from "../lifecycle/application.ts";
 import { sized } from "../support/depth.ts";
 import { seeds } from "../support/seeds.ts";

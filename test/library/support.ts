@@ -6,9 +6,8 @@ import { TransportError, type Transport, type TransportRequest } from "../../src
 import { createConnection } from "../../src/library/connection.ts";
 import type { PawlConnection, StandardSchema } from "../../src/library/index.ts";
 import { ClusterLink } from "../../src/library/link.ts";
-import { ProcessWorkers } from "../../src/library/node/process-workers.ts";
-import { runWorker } from "../../src/library/node/work.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { ProcessWorkers, runWorker } from "../../src/library/node/work.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { TestSystem } from "../worker/fixtures.ts";
 
 type Fields = Record<string, unknown>;

@@ -1,7 +1,7 @@
 // Holds the scheduler against the model for pairs of moves in every state, and for longer random sequences.
 
 import { test } from "node:test";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { SEED } from "../support/seeds.ts";
 import { assertAgreement } from "./compare.ts";
 import { kinds } from "./model.ts";

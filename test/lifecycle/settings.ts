@@ -3,8 +3,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../src/base/values.ts";
-import { policyRows, propertyRows } from "../../src/definition/fields.ts";
-import type { FieldRows } from "../../src/definition/row.ts";
+import { policyRows, propertyRows, type FieldRows } from "../../src/definition/fields.ts";
 import type { JobContext, JobDefinition, JobOutbox, JobReference } from "../../src/library/index.ts";
 import { Application, fromCheckout, library } from "./application.ts";
 

@@ -40,7 +40,7 @@ export const actions: readonly Mutant[] = [
     put: "!spec",
   }),
   mutant("H33e", "a bulk deletion takes a dependent that it didn't select", bulk, {
-    file: "src/cluster/answers/search/deletion-order.ts",
+    file: "src/cluster/answers/search/jobselector.ts",
     find: " || !this.isSelected(next)",
     put: "",
   }),

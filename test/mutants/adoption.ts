@@ -82,7 +82,7 @@ export const adoption: readonly Mutant[] = [
     file: "src/dispatch/adoptions.ts", find: "cutOff.size === 0", put: "true",
   }),
   mutant("H31d", "a pod that exits with 0 at its timeout completes", executor, {
-    file: "src/worker/kubernetes/verdict.ts", find: "atMs !== undefined && isDeleted(pod)", put: "false",
+    file: "src/worker/kubernetes/follower.ts", find: "atMs !== undefined && isDeleted(pod)", put: "false",
   }),
   mutant("H31d", "an overdue pod starts", executor, {
     file: "src/worker/kubernetes/follower.ts", find: " || isTooLate", put: "",

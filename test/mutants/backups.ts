@@ -115,12 +115,12 @@ export const backups: readonly Mutant[] = [
     put: "untilMs < 0",
   }),
   mutant("H32e", "pruning ignores another attempt's marker", stores, {
-    file: "src/storage/backups/unshared.ts",
+    file: "src/storage/backups/scheduled.ts",
     find: "> system.wallMs())) return false",
     put: "< 0)) return false",
   }),
   mutant("H32e", "pruning takes an object that another backup names", stores, {
-    file: "src/storage/backups/unshared.ts",
+    file: "src/storage/backups/scheduled.ts",
     find: "    if (named.has(name)) continue;\n    await refusals",
     put: "    await refusals",
   }),
@@ -140,7 +140,7 @@ export const backups: readonly Mutant[] = [
     put: "",
   }),
   mutant("H32g", "objects stay once backups are no longer incremental", stores, {
-    file: "src/storage/backups/unshared.ts",
+    file: "src/storage/backups/scheduled.ts",
     find: "files.length === 0) return",
     put: "marker === undefined) return",
   }),

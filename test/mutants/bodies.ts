@@ -40,7 +40,7 @@ export const bodies: readonly Mutant[] = [
     put: "",
   }),
   mutant("H54c", "completion offers the labels of erased and replaced jobs", reads, {
-    file: "src/cluster/answers/search/suggestions.ts",
+    file: "src/cluster/answers/search/surveys.ts",
     find: "newsIn(spec).length > 0",
     put: "offer(spec) !== undefined",
   }),

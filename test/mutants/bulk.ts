@@ -47,7 +47,7 @@ export const bulk: readonly Mutant[] = [
     put: "isCurrent = true;",
   }),
   mutant("H51b", "a filter's damaged frame is used", "test/storage/key-filter.test.ts", {
-    file: "src/storage/filter/journal.ts",
+    file: "src/storage/filter/key-filter.ts",
     find: "      if (checksum(body, FORMAT) !== sum) return;\n",
     put: "",
   }),

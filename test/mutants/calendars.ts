@@ -27,7 +27,7 @@ export const calendars: readonly Mutant[] = [
     put: "    if (isUsed && index < 0) return refused",
   }),
   mutant("H16.8", "a job finishes although its calendar could still be fixed", refresh, {
-    file: "src/jobs/apply/dependencies.ts",
+    file: "src/jobs/apply/chains.ts",
     find: " || isStopped(state, job)) return false;",
     put: ") return false;",
   }),

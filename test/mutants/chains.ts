@@ -5,7 +5,7 @@ import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 const plays = "test/jobs/chains.test.ts";
 const graphs = "test/jobs/chaingraphs.test.ts";
 const links = "src/jobs/tables/links.ts";
-const following = "src/jobs/apply/dependencies.ts";
+const following = "src/jobs/apply/chains.ts";
 const spans = "src/jobs/spans.ts";
 
 export const chains: readonly Mutant[] = [

@@ -32,7 +32,7 @@ export const claims: readonly Mutant[] = [
   }),
   mutant("H17h", "each plan looks at every waiting queue", gated, { file: gates, find: "fewHeld : polls", put: "fewHeld : Infinity" }),
   mutant("H17h", "the same few gates are tried in every plan", "test/sim/backlogs.test.ts", {
-    file: "src/planner/rotation.ts",
+    file: "src/planner/line.ts",
     find: "const cursor = (this.cursor ??= this.values());",
     put: "if (max > 0) return [...this].slice(0, max);\n    const cursor = this.values();",
   }),

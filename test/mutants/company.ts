@@ -18,7 +18,7 @@ export const company: readonly Mutant[] = [
     file: apply, find: "{ ...row, grants, index }", put: "{ ...row, grants }",
   }),
   mutant("H19f", "a company account takes over the user of the same name", logins, {
-    file: "src/api/oidc/accounts.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
+    file: "src/api/oidc/flows.ts", find: "({ company }) => company?.subject === subject", put: "({ name }) => name === person.name",
   }),
   mutant("H19d", "a company login outlasts session_max", logins, {
     file: "src/api/oidc/flows.ts", find: "sessions.begin(user, bounded)", put: "sessions.begin(user)",
@@ -33,7 +33,7 @@ export const company: readonly Mutant[] = [
     file: "src/api/oidc/provider.ts", find: "expectedState: state", put: "expectedState: oidc.skipStateCheck",
   }),
   mutant("H19d", "a pending login never expires", logins, {
-    file: "src/api/oidc/pending-logins.ts", find: " && pending.expiresAtMs > nowMs", put: "",
+    file: "src/api/oidc/flows.ts", find: " && pending.expiresAtMs > nowMs", put: "",
   }),
   mutant("H19f", "a login redirects to another site", logins, {
     file: "src/api/oidc/flows.ts", find: 'OWN_PATH.test(back) ? back : "/"', put: "back",

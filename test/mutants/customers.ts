@@ -54,7 +54,7 @@ export const customers: readonly Mutant[] = [
     put: "",
   }),
   mutant("H36b", "a key that came late is hidden in a backlog", plays, {
-    file: "src/planner/key-backlog.ts",
+    file: "src/planner/line.ts",
     find: " - this.disorderMs;",
     put: ";",
   }),
@@ -74,7 +74,7 @@ export const customers: readonly Mutant[] = [
     put: "void (",
   }),
   mutant("H36g", "namespaces share their room for settings", "test/jobs/shared-room.test.ts", {
-    file: "src/jobs/tables/setting-room.ts",
+    file: "src/jobs/tables/settings.ts",
     find: "name: `${kind} ${owner}`",
     put: "name: kind",
   }),

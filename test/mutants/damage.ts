@@ -6,7 +6,7 @@ const storageTest = "test/storage/damage.test.ts";
 const plays = "test/sim/repair.test.ts";
 const tablesTest = "test/storage/table-checks.test.ts";
 const tableChecks = "src/storage/disk/table-checks.ts";
-const intake = "src/cluster/bodies/intake.ts";
+const intake = "src/cluster/bodies/fetch.ts";
 
 export const damage: readonly Mutant[] = [
   mutant("H48a", "a frame is served without a look at its checksum", storageTest, {

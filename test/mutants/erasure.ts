@@ -43,7 +43,7 @@ export const erasure: readonly Mutant[] = [
     put: "",
   }),
   mutant("H35g", "an erasure ends without a member that is away", plays, {
-    file: "src/cluster/bodies/erasing.ts",
+    file: "src/cluster/bodies/keeper.ts",
     find: "Math.min(...membersOf(this.parts).map((id) => answers.get(id) ?? 0))",
     put: "Math.min(...answers.values())",
   }),
@@ -58,7 +58,7 @@ export const erasure: readonly Mutant[] = [
     put: "doubtful",
   }),
   mutant("H35h", "the output of an expired run outlives an erasure", "test/cluster/output-wipe.test.ts", {
-    file: "src/cluster/bodies/output-wipe.ts",
+    file: "src/cluster/bodies/wiper.ts",
     find: "state.historyFromDay > 0 ? state.lastSequence : inherited",
     put: "inherited",
   }),

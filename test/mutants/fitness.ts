@@ -48,7 +48,7 @@ export const fitness: readonly Mutant[] = [
     put: ";",
   }),
   mutant("H57e", "a node that fails as often is a witness", unit, {
-    file: "src/dispatch/failures.ts",
+    file: "src/dispatch/fitness.ts",
     find: "return this.recentFailures <= fitnessLimits.witnessFailureShare * this.recent;",
     put: "return true;",
   }),

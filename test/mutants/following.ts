@@ -16,7 +16,7 @@ export const followers: readonly Mutant[] = [
     put: "common === undefined ? edge.ends : edge.ends.filter",
   }),
   mutant("H18a", "a later failure doesn't clear earlier ends", following, {
-    file: "src/jobs/apply/dependencies.ts",
+    file: "src/jobs/apply/chains.ts",
     find: "isGood === undefined || isReleased ? ends : noEnds",
     put: "ends",
   }),
@@ -31,12 +31,12 @@ export const followers: readonly Mutant[] = [
     put: "    this.tellings.delete(job);\n    telling.isStored = true;\n",
   }),
   mutant("H18b", "a fan-out starts over after a restart", following, {
-    file: "src/jobs/tables/linkrows.ts",
+    file: "src/jobs/tables/links.ts",
     find: "  const from = input.u32();\n  const ends",
     put: "  const from = Math.min(1, input.u32());\n  const ends",
   }),
   mutant("H18c", "a failed job is removed although others wait for it", following, {
-    file: "src/jobs/apply/dependencies.ts",
+    file: "src/jobs/apply/chains.ts",
     find: "if (isLast && !awaitsRedrive(state, edge)) links.detach",
     put: "if (isLast) links.detach",
   }),
@@ -76,7 +76,7 @@ export const followers: readonly Mutant[] = [
     put: "    this.set(job, { ...alert, toldAtMs: nowMs });\n",
   }),
   mutant("H18e", "two leaders report the same overdue execution", notices, {
-    file: "src/jobs/apply/alerting.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: "alert === undefined || alert.overdueSeenMs !== fromMs",
     put: "alert === undefined",
   }),
@@ -116,7 +116,7 @@ export const followers: readonly Mutant[] = [
     put: "isMessage(state, slot)) break;",
   }),
   mutant("H18e", "a muted alert doesn't count what it drops", messages, {
-    file: "src/jobs/apply/alerting.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: "return countDropped(state, job, events.length + more);",
     put: "return;",
   }),

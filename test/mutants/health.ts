@@ -18,7 +18,7 @@ export const health: readonly Mutant[] = [
     put: "",
   }),
   mutant("H23g", "an alert gets the names of another namespace", "test/planner/overdue.test.ts", {
-    file: "src/jobs/apply/alerting.ts",
+    file: "src/jobs/apply/alert-messages.ts",
     find: "own?.namespace === state.spaceOf(job).name",
     put: "own !== undefined",
   }),

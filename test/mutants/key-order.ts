@@ -29,7 +29,7 @@ export const keyOrder: readonly Mutant[] = [
     file: order, find: " && isMoving(node)", put: "",
   }),
   mutant("H46f", "a long backlog counts as a stall", units, {
-    file: "src/planner/stalls.ts", find: "times.slot = nowMs;", put: "",
+    file: "src/planner/key-order.ts", find: "times.slot = nowMs;", put: "",
   }),
   mutant("H46f", "a schedule with the key restarts the wait for a stall", units, {
     file: order, find: " && lines.keepsOrder(lines.head(line))", put: "",
@@ -38,7 +38,7 @@ export const keyOrder: readonly Mutant[] = [
     file: "src/planner/planner.ts", find: "this.pools.mayPlace(", put: "this.pools.hasRoomFor(",
   }),
   mutant("H46f", "starts that need no processor hide a stall", units, {
-    file: "src/planner/stalls.ts", find: ", ...lacking]", put: "]",
+    file: "src/planner/key-order.ts", find: ", ...lacking]", put: "]",
   }),
   mutant("H46f", "room that is claimed hides a stall", units, {
     file: order, find: "!isClaimed && ", put: "",

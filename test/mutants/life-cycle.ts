@@ -74,7 +74,7 @@ export const lifeCycle: readonly Mutant[] = [
     put: "",
   }),
   mutant("H28l", "a job that keeps failing is reported at every attempt", failing, {
-    file: "src/jobs/apply/failing.ts",
+    file: "src/jobs/apply/outcomes.ts",
     find: "streak.reportedIn === undefined &&",
     put: "",
   }),

@@ -36,7 +36,7 @@ export const managing: readonly Mutant[] = [
   }),
   mutant("H25e", "one name changes what another manages", state, { file, find: "row.set !== step.set", put: 'row.set === ""' }),
   mutant("H25f", "an older commit undoes a newer one", "test/cli/applycommit.test.ts", {
-    file: "src/cli/apply/git-commit.ts",
+    file: "src/cli/apply/run.ts",
     find: 'aheadMs > 0 ? "newer" : "older"',
     put: '"newer"',
   }),

@@ -37,7 +37,7 @@ export const oneRun: readonly Mutant[] = [
     file: executions, find: "  startInterval(state, job, 0);\n", put: "",
   }),
   mutant("H27d", "a running job is mistaken for a finished one", afterEnd, {
-    file: "src/jobs/apply/dependencies.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
+    file: "src/jobs/apply/chains.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
   }),
   mutant("H27e", "a job is due while its triggered run is going", SEEDS, {
     file: executions, find: "  holdInterval(state, job);\n", put: "",

@@ -50,12 +50,12 @@ export const operating: readonly Mutant[] = [
     put: "false ? errorOfJob(",
   }),
   mutant("H22j", "a cancelled group's items start", "test/sim/stops.test.ts", {
-    file: "src/cluster/leading/cancelled-along.ts",
+    file: "src/cluster/leading/entry-writer.ts",
     find: "return along.map(",
     put: "return along.slice(0, 0).map(",
   }),
   mutant("H22k", "a resume overtakes a pause", "test/planner/operations.test.ts", {
-    file: "src/cluster/upkeep/operation-order.ts",
+    file: "src/cluster/upkeep/operations.ts",
     find: 'resume: "pause" }',
     put: "}",
   }),

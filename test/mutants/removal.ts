@@ -39,7 +39,7 @@ export const removal: readonly Mutant[] = [
     put: "",
   }),
   mutant("H50c", "a quiet log is never rolled", "test/cluster/log-age.test.ts", {
-    file: "src/cluster/upkeep/log-age.ts",
+    file: "src/cluster/upkeep/log-retention.ts",
     find: "if (isStale) log.roll();",
     put: "",
   }),
@@ -59,7 +59,7 @@ export const removal: readonly Mutant[] = [
     put: "for (const trace of [])",
   }),
   mutant("H50e", "an erasure takes a child's siblings", library, {
-    file: "src/cluster/answers/families/erasure-relatives.ts",
+    file: "src/cluster/answers/erasure-scope.ts",
     find: 'relation !== "parent" && ',
     put: "",
   }),
@@ -74,7 +74,7 @@ export const removal: readonly Mutant[] = [
     put: "",
   }),
   mutant("H50i", "a person's later row overtakes their erasure", outbox, {
-    file: "src/library/deferred-rows.ts",
+    file: "src/library/outbox-sender.ts",
     find: "isErased || ",
     put: "",
   }),
@@ -99,12 +99,12 @@ export const removal: readonly Mutant[] = [
     put: "if (false)",
   }),
   mutant("H52a", "a dependent's upstream result leaves the state", filing, {
-    file: "src/cluster/upkeep/filing-round.ts",
+    file: "src/cluster/upkeep/filing.ts",
     find: " || ordinals.has(run.ordinal)",
     put: "",
   }),
   mutant("H52a", "a group that will summarize again loses its results", filing, {
-    file: "src/cluster/upkeep/filing-round.ts",
+    file: "src/cluster/upkeep/filing.ts",
     find: "upstreams.has(run.jobId) && ended?.ordinal === run.ordinal",
     put: "false",
   }),
@@ -134,7 +134,7 @@ export const removal: readonly Mutant[] = [
     put: "if (false)",
   }),
   mutant("H52d", "a run that was live is never filed", filing, {
-    file: "src/cluster/upkeep/filing-round.ts",
+    file: "src/cluster/upkeep/filing.ts",
     find: "sequences.add(sorted[at] as number);",
     put: ";",
   }),

@@ -8,7 +8,7 @@ const file = "src/cluster/answers/results/outcome.ts";
 export const results: readonly Mutant[] = [
   mutant("H28h", "a replaced run answers a receipt", killer, { file, find: "if (!wasReplaced(record)) visit", put: "visit" }),
   mutant("H28h", "an outbox row that was sent before the upgrade looks unsent", "test/cluster/outbox-rows.test.ts", {
-    file: "src/cluster/answers/results/outbox-rows.ts",
+    file: "src/cluster/answers/results/outcome.ts",
     find: "writtenAtMs >= Number(",
     put: "writtenAtMs >= -Number(",
   }),

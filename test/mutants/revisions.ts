@@ -17,7 +17,7 @@ export const revisions: readonly Mutant[] = [
     put: "turn",
   }),
   mutant("H23e", "the unchanged start and end of a field overlap", kept, {
-    file: "src/jobs/undo.ts",
+    file: "src/jobs/past.ts",
     find: "while (head + tail < most &&",
     put: "while (tail < most &&",
   }),
@@ -47,7 +47,7 @@ export const revisions: readonly Mutant[] = [
     put: "",
   }),
   mutant("H23f", "a viewer sees how a payload changed", kept, {
-    file: "src/api/revisions/history.ts",
+    file: "src/api/revisions/routes.ts",
     find: "const others = seesPayload ? all :",
     put: "const others = all.length > 0 ? all :",
   }),

@@ -42,7 +42,7 @@ export const searching: readonly Mutant[] = [
     put: "",
   }),
   mutant("H22e", "a deletion's preview searches by words, unlike the deletion", surveys, {
-    file: "src/cluster/answers/search/operationpreview.ts",
+    file: "src/cluster/answers/search/surveys.ts",
     find: "byWords: selectsByWords(query)",
     put: "byWords: true as const",
   }),

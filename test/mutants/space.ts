@@ -44,17 +44,17 @@ export const space: readonly Mutant[] = [
     put: "",
   }),
   mutant("H49d", "a fetch strips a dropped job's trace", combined, {
-    file: "src/cluster/bodies/intake.ts",
+    file: "src/cluster/bodies/fetch.ts",
     find: "leftOfDropped(this.parts.state, body)",
     put: "{ ...leftOfDropped(this.parts.state, body), details: new Uint8Array(0) }",
   }),
   mutant("H49e", "a member doesn't say what its wipe waits for", "test/sim/erasure.test.ts", {
-    file: "src/cluster/bodies/erasing.ts",
+    file: "src/cluster/bodies/keeper.ts",
     find: "this.waits.set(from, frame.waits);",
     put: "",
   }),
   mutant("H49f", "a fetch during other faults brings an erased body back", combined, {
-    file: "src/cluster/bodies/intake.ts",
+    file: "src/cluster/bodies/fetch.ts",
     find: "erasing(new Map(erased))",
     put: "erasing(new Map())",
   }),

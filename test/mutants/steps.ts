@@ -32,13 +32,13 @@ export const steps: readonly Mutant[] = [
     file: storing, find: " || live.token[slot] !== token", put: "",
   }),
   mutant("H30a", "a worker is told that a refused step is stored", simulator, {
-    file: "src/cluster/open-calls.ts", find: "stepsReply.refused ?? []", put: "[]",
+    file: "src/cluster/assignments.ts", find: "stepsReply.refused ?? []", put: "[]",
   }),
   mutant("H30b", "a step is confirmed before it is committed", simulator, {
     file: calls, find: 'call.stepsReply = "pending";', put: "call.stepsReply = {} as ChangeReply;",
   }),
   mutant("H30b", "a step is confirmed because its session has ended", member, {
-    file: "src/cluster/open-calls.ts", find: "steps.map(() => OUTDATED)", put: 'steps.map(() => "stored")',
+    file: "src/cluster/assignments.ts", find: "steps.map(() => OUTDATED)", put: 'steps.map(() => "stored")',
   }),
   mutant("H30b", "a store with an unknown outcome counts as refused", member, {
     file: calls, find: "if (call.stepsReply instanceof PawlError)", put: "if (false)",

@@ -190,7 +190,7 @@ export const storage: readonly Mutant[] = [
     put: "true",
   }),
   mutant("54", "a backup on the wrong disk ends the warning about the missing ones", "test/storage/stores.test.ts", {
-    file: "src/storage/backups/losses.ts",
+    file: "src/storage/backups/scheduled.ts",
     find: " || (stray !== undefined && found.includes(stray.index))",
     put: "",
   }),

@@ -45,7 +45,7 @@ export const workflows: readonly Mutant[] = [
     file: runtime, find: "[...this.pending.keys()].some(isInBackoff) || ", put: "",
   }),
   mutant("H39g", "a refund waits for a family that has gone to sleep", reactions, {
-    file: "src/jobs/families/activity.ts", find: "log?.extras?.awaitsRest === true", put: "log === undefined",
+    file: "src/jobs/families/holds.ts", find: "log?.extras?.awaitsRest === true", put: "log === undefined",
   }),
   mutant("H39h", "a retry ships after a refund", reactions, { file: link, find: "mustReplay === true ?", put: "false ?" }),
   mutant("H40b", "a newer early signal wins a race", signals, {

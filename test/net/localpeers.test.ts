@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
-import { usersAt, usersIn, type PortPair } from "../../src/net/localusers.ts";
+import { usersAt, usersIn, type PortPair } from "../../src/net/localpeers.ts";
 import { linux, requires, rootUser } from "../support/requires.ts";
 import { closeAll, freePorts, makeNode, upCount, type TestNode } from "./harness.ts";
 

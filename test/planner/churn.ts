@@ -26,7 +26,7 @@ import { CalendarRefresh } from "../../src/planner/refresh.ts";
 import { agedRows } from "../../src/planner/retention.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem, type System } from "../../src/system.ts";
-import { MemoryHistory } from "../../src/testing/memory.ts";
+import { MemoryHistory } from "../../src/testing/cluster.ts";
 import { entryOf, HOUR, Machine, NOON } from "../jobs/machine.ts";
 import { pick, seeded, type Random } from "../schedule/random.ts";
 import { Changes, nodeIds, queueNames, usedIn } from "./churnchanges.ts";

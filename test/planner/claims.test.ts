@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { after } from "../jobs/chainplay.ts";
 import { at, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { pick } from "../sim/chaingraph.ts";

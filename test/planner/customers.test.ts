@@ -12,7 +12,7 @@ import { planChange } from "../../src/planner/changes.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { compileSchedule } from "../../src/schedule/schedule.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { at, HOUR, hourly, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Fairness } from "../sim/fairness.ts";
 import { sized } from "../support/depth.ts";

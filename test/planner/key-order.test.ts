@@ -7,7 +7,7 @@ import { resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import type { Planned } from "../../src/planner/planner.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { at, everySecond, HOUR } from "../jobs/machine.ts";
 import { KeyOrderCheck } from "../sim/key-order.ts";
 import { sized } from "../support/depth.ts";

@@ -12,7 +12,7 @@ import { ignoreErrors } from "../../src/base/fallbacks.ts";
 import { createClient, type Client } from "../../src/client/index.ts";
 import { writeKnownMembers } from "../../src/config/known-members.ts";
 import { realSystem } from "../../src/system.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { Journal } from "../../src/worker/journal.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { ranWith } from "../cli/helpers.ts";

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
-import { parseName } from "../../src/storage/backups/names.ts";
+import { parseName } from "../../src/storage/backups/store.ts";
 import { realSystem } from "../../src/system.ts";
 import { ranWith } from "../cli/helpers.ts";
 import { gauge, layOut, TOKEN, until, type RealNode } from "../support/processes.ts";

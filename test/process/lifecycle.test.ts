@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test, type TestContext } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { JobApi, type Send } from "../lifecycle/api.ts";
 import { copyOf, newModel, type Subject } from "../lifecycle/model.ts";
 import { attemptEnds, play, type MoveName } from "../lifecycle/moves.ts";

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, defineWorkflow, type JobDefinition, type JobSetChange } from "../../src/library/index.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { TOKEN, until } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
 import { ORDERS, startSagaCluster, untilIdle } from "./saga-cluster.ts";

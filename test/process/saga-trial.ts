@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { connect, defineWorkflow } from "../../src/library/index.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { TOKEN, until } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
 import { ORDERS, startSagaCluster, untilIdle } from "./saga-cluster.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { layOut, ran, until, type RealNode } from "../support/processes.ts";
 import { SEED } from "../support/seeds.ts";
 import { blockKinds, flipBit, regionOf } from "../support/table-damage.ts";

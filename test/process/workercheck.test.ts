@@ -3,10 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { workerCases } from "../../src/cli/worker-check/cases.ts";
-import { hookCases } from "../../src/cli/worker-check/hook-cases.ts";
-import { stepCases } from "../../src/cli/worker-check/step-cases.ts";
-import { workflowCases } from "../../src/cli/worker-check/workflow-cases.ts";
+import { hookCases, stepCases, workerCases, workflowCases } from "../../src/cli/worker-check/cases.ts";
 import { ran, root } from "../support/processes.ts";
 
 const reference = join(root, "test", "support", "workers", "reference.mjs");

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { workerCases } from "../../src/cli/worker-check/cases.ts";
-import { stepCases } from "../../src/cli/worker-check/step-cases.ts";
+import { stepCases, workerCases } from "../../src/cli/worker-check/cases.ts";
 import { Pawl } from "../support/processes.ts";
 import { needsPython, packageFolder, python, pythonEnv } from "./python.ts";
 

@@ -3,7 +3,7 @@
 // - No bulk operation pauses or deletes it.
 // - Its status names the last run that completed, and says "failed" if a run has failed since.
 
-import { backupJobSpec } from "../../src/api/backups/job-spec.ts";
+import { backupJobSpec } from "../../src/api/backups/routes.ts";
 import { BACKUP_JOB as jobId, BACKUP_TYPE } from "../../src/definition/backup-job.ts";
 import { runningOf } from "../../src/jobs/apply/admission.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";

@@ -5,8 +5,7 @@ import { MINUTE_MS } from "../../src/base/duration.ts";
 import { supports } from "../../src/base/state-versions.ts";
 import { findSpec } from "../../src/cluster/answers/namespaces/visibility.ts";
 import { Slices } from "../../src/cluster/answers/slices.ts";
-import { DeadLetterCounts } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
-import { errorPattern } from "../../src/cluster/answers/stats/error-patterns.ts";
+import { DeadLetterCounts, errorPattern } from "../../src/cluster/answers/stats/dead-letter-counts.ts";
 import { standsAlone, TableCounts, troubleOf, waitingSinceMs } from "../../src/cluster/answers/stats/table-counts.ts";
 import { bucketOf } from "../../src/jobs/durations.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
@@ -17,7 +16,7 @@ import { COUNTED_MINUTES } from "../../src/jobs/tables/completions.ts";
 import { decodeDeadLetter } from "../../src/jobs/tables/deadletters.ts";
 import { isFailure, jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { countOfJob, countOfRun } from "../../src/jobs/counted.ts";
-import type { MemoryRows } from "../../src/testing/memory.ts";
+import type { MemoryRows } from "../../src/testing/cluster.ts";
 import { demand } from "./oracle.ts";
 
 /** Several entries pass between two comparisons, as they do between two queries. */

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import { KeyOrderCheck } from "./key-order.ts";

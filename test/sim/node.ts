@@ -31,7 +31,7 @@ import type { SavedHere } from "./checkpoints.ts";
 import { SimFace } from "./face.ts";
 import type { FaceWeather, Save, StartSeen } from "./face.ts";
 import type { Network } from "./network.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { Process } from "./world.ts";
 import type { World } from "./world.ts";
 import type { StateQuery } from "../../src/cluster/answers/queries.ts";

@@ -11,7 +11,7 @@ import { isSkipNote } from "../../src/jobs/onerun.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import type { Change } from "../../src/jobs/views.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { pick } from "./chaingraph.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";

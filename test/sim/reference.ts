@@ -6,7 +6,7 @@ import { applyEntry, type Replies } from "../../src/jobs/apply/apply.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import { State, timerMemory } from "../../src/jobs/state.ts";
 import type { Entry } from "../../src/raft/types.ts";
-import { MemoryRows } from "../../src/testing/memory.ts";
+import { MemoryRows } from "../../src/testing/cluster.ts";
 import { capacity, ROOM_MIN } from "./node.ts";
 import { demand } from "./oracle.ts";
 import { indexEntry } from "../../src/jobs/bodies.ts";

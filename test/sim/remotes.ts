@@ -17,7 +17,7 @@ import { demand } from "./oracle.ts";
 import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import { PodFace } from "./podface.ts";
 import { Silences } from "./silences.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { Process, type World } from "./world.ts";
 import { BACKUP_TYPE } from "../../src/definition/backup-job.ts";
 

@@ -1,6 +1,6 @@
 // Checks I30: each stored revision matches the job's definition at that revision, and the right number of revisions is kept (H23e).
 
-import { storedRevisions, specOfRevision } from "../../src/api/revisions/history.ts";
+import { storedRevisions, specOfRevision } from "../../src/api/revisions/routes.ts";
 import { specText } from "../../src/definition/stored.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";

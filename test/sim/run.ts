@@ -27,7 +27,7 @@ import { Readers } from "./readers.ts";
 import { Remotes } from "./remotes.ts";
 import { Sockets } from "./sockets.ts";
 import type { Exit } from "./sockets.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { StepPrograms } from "./steps.ts";
 import { Workflows } from "./workflows.ts";
 import { World } from "./world.ts";

@@ -5,7 +5,7 @@ import type { StepRecord } from "../../src/definition/steps.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallResult, CallStep, StepVerdict } from "../../src/worker/remote/calls.ts";
 import { detailsOf, type StartDetails } from "../../src/worker/startdetails.ts";
-import { AttemptSteps } from "../../src/handler/steps.ts";
+import { AttemptSteps } from "../../src/handler/run.ts";
 import type { StartBatch, StopBatch } from "../../src/worker/types.ts";
 import { demand } from "./oracle.ts";
 import type { WorkerSimContext } from "./remotes.ts";

@@ -2,7 +2,7 @@
 // dead process are dropped, those of a paused one wait, all at once, for its return.
 
 import type { System, Timer } from "../../src/system.ts";
-import { EventQueue, seeded } from "../../src/testing/eventqueue.ts";
+import { EventQueue, seeded } from "../../src/testing/clock.ts";
 
 /** A running program: its clocks, and whether it runs. */
 export class Process {

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { HistoryStore } from "../../src/storage/history.ts";
-import { FileScrub } from "../../src/storage/file-scrub.ts";
-import { ScrubNote } from "../../src/storage/scrub-note.ts";
+import { FileScrub, ScrubNote } from "../../src/storage/file-scrub.ts";
 import { noHistory } from "../../src/storage/history/historymarks.ts";
 import { Crashable } from "./bench.ts";
 

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { PLACED_FORMAT } from "../../src/jobs/endedrow.ts";
 import type { KvOp } from "../../src/storage/disk.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
-import { findOldVersions } from "../../src/storage/disk/tables.ts";
+import { findOldVersions } from "../../src/storage/disk/table-format.ts";
 import { openState } from "../../src/storage/state.ts";
 import { purgeState } from "../../src/storage/purge.ts";
 import { filesWith } from "../support/stored-text.ts";

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { ClassicLevel } from "classic-level";
-import { correctRecords } from "../../src/storage/disk/record-checks.ts";
+import { correctRecords } from "../../src/storage/disk/folder-check.ts";
 import { temporaryFolder } from "../support/processes.ts";
 
 const SECTOR_BYTES = 512;

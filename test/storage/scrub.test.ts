@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { openLog } from "../../src/storage/log.ts";
 import { decodeWrite, encodeWrite, writeKey } from "../../src/storage/log/logformat.ts";
 import { unsealed } from "../../src/storage/quarantine.ts";
-import { ScrubNote } from "../../src/storage/scrub-note.ts";
+import { ScrubNote } from "../../src/storage/file-scrub.ts";
 import { LogScrub, StateScrub } from "../../src/storage/state/scrub.ts";
 import { entry, hard, logWrite, range, small } from "./entries.ts";
 import { Crashable, atOnce, finished, isQuarantine, levelBench, options, randomOf, simBench } from "./bench.ts";

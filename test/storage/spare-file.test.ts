@@ -7,7 +7,7 @@ import { linux, requires } from "../support/requires.ts";
 
 const program = `
   import { openSync } from "node:fs";
-  import { keepSpareFile, withOpenFile } from "${new URL("../../src/storage/disk/spare-file.ts", import.meta.url).href}";
+  import { keepSpareFile, withOpenFile } from "${new URL("../../src/storage/disk/table-checks.ts", import.meta.url).href}";
   const takeAll = () => { try { for (;;) openSync("/dev/null", "r"); } catch {} };
   const { stdout } = process;
   keepSpareFile();

@@ -13,7 +13,7 @@ import { pathOf } from "../../src/storage/disk/table-format.ts";
 import type { KeyFilter } from "../../src/storage/filter/key-filter.ts";
 import { sealed, unsealed } from "../../src/storage/quarantine.ts";
 import { ColdRows } from "../../src/storage/state/coldrows.ts";
-import { seeded } from "../../src/testing/eventqueue.ts";
+import { seeded } from "../../src/testing/clock.ts";
 import { SEED } from "../support/seeds.ts";
 import { blockKinds, flipBit, regionOf, type BlockKind } from "../support/table-damage.ts";
 import { atOnce, isQuarantine, options, write } from "./bench.ts";

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Refusals } from "../../src/api/access/auth-failures.ts";
+import { Refusals } from "../../src/api/access/authentication.ts";
 import { companyMetrics } from "../../src/api/oidc/routes.ts";
 import { Histogram } from "../../src/base/histogram.ts";
 import { coreMetrics } from "../../src/cluster/figures/metrics.ts";

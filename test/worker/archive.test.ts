@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { createTar, firstFileIn } from "../../src/worker/container/archive.ts";
+import { createTar, firstFileIn } from "../../src/worker/container/files.ts";
 
 test("tar reads our archives, and we read tar's", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "archive-"));

@@ -10,7 +10,7 @@ import { limits } from "../../src/limits.ts";
 import { investigator } from "../../src/threads/alertcontext.ts";
 import type { OutputSources } from "../../src/threads/outputsearch.ts";
 import { latenessOf, type Briefing, type FailedRun } from "../../src/worker/alerts/context.ts";
-import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/alerts/details.ts";
+import { detailedText, discordStyle, plainStyle, slackStyle } from "../../src/worker/alerts/templates.ts";
 import { alertPayload } from "../../src/worker/alerts/webhook.ts";
 import { tailOf } from "../../src/worker/alerts/output-tail.ts";
 import { HandMade, TestSystem, runnerWith, settled, startBatch, stopBatch } from "./fixtures.ts";

@@ -12,9 +12,8 @@ import { testCertificate } from "../support/certificate.ts";
 import { SMTPServer, type SMTPServerOptions } from "smtp-server";
 import type { News } from "../../src/jobs/about.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
-import { emailExecutor, type EmailOptions } from "../../src/worker/email.ts";
+import { emailExecutor, greetingName, requiresTls, type EmailOptions } from "../../src/worker/email.ts";
 import { AccessTokens } from "../../src/worker/email/oauth.ts";
-import { greetingName, requiresTls } from "../../src/worker/email/session.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
 
 type ReceivedEmail = { readonly from: string; readonly to: readonly string[]; readonly lines: readonly string[] };

@@ -12,7 +12,7 @@ import type { Executor, RunContext } from "../../src/worker/executor.ts";
 import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { handlerExecutor, type HandlerContext } from "../../src/worker/plugin.ts";
-import { followedRun } from "../../src/handler/upstream.ts";
+import { followedRun } from "../../src/handler/context.ts";
 import { upstreamHeader } from "../../src/worker/upstream.ts";
 import { ProcessSystem, TestSystem, contextOf } from "./fixtures.ts";
 import { commandContext, shellIn } from "./shellparts.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { BodyText, parseRetryAfter, statusError } from "../../src/worker/http/response.ts";
+import { BodyText, parseRetryAfter, statusError } from "../../src/worker/http/exchange.ts";
 import { parseRequest } from "../../src/worker/request.ts";
 import { contextOf } from "./fixtures.ts";
 

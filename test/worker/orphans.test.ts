@@ -9,7 +9,7 @@ import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { Journal, type CommandRecord } from "../../src/worker/journal.ts";
-import { killLeftovers } from "../../src/worker/shell/orphans.ts";
+import { killLeftovers } from "../../src/worker/shell/kill.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { linux, requires } from "../support/requires.ts";
 import { ProcessSystem, isAlive } from "./fixtures.ts";

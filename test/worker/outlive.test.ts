@@ -13,7 +13,7 @@ import type { SpecSettings } from "../../src/definition/spec.ts";
 import { limits } from "../../src/limits.ts";
 import { shellExecutor } from "../../src/worker/shell.ts";
 import { Cgroups } from "../../src/worker/shell/cgroups.ts";
-import { killLeftovers } from "../../src/worker/shell/orphans.ts";
+import { killLeftovers } from "../../src/worker/shell/kill.ts";
 import { Pipes } from "../../src/worker/shell/pipes.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { processesNaming, until } from "../support/processes.ts";

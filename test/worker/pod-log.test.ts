@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LogCursor } from "../../src/worker/kubernetes/log-cursor.ts";
+import { LogCursor } from "../../src/worker/kubernetes/log.ts";
 import fc from "../support/fc.ts";
 
 function read(cursor: LogCursor, log: Buffer, chunkBytes = log.length): Buffer {

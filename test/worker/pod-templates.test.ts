@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { unlessRefused } from "../../src/base/fallbacks.ts";
 import { parseContainerSpec } from "../../src/worker/container/payload.ts";
 import type { RunContext } from "../../src/worker/executor.ts";
-import { planPod } from "../../src/worker/kubernetes/pod-spec.ts";
+import { planPod } from "../../src/worker/kubernetes/create.ts";
 import { parseTemplates, templateFor } from "../../src/kubernetes/templates.ts";
 import { sized } from "../support/depth.ts";
 import fc from "../support/fc.ts";

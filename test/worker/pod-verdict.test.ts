@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { marks, type ContainerStatus, type Pod } from "../../src/worker/kubernetes/pod.ts";
-import { reasonInEvents, verdictOn, type PodHistory } from "../../src/worker/kubernetes/verdict.ts";
+import { reasonInEvents, verdictOn, type PodHistory } from "../../src/worker/kubernetes/follower.ts";
 
 type State = NonNullable<ContainerStatus["state"]>;
 type Facts = Pod["status"] &

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { PollTimer } from "../../src/worker/container/poll-timer.ts";
+import { PollTimer } from "../../src/worker/container.ts";
 import { TestSystem, settled } from "./fixtures.ts";
 
 test("containers are polled in turn, and a slow engine is polled less often", async () => {

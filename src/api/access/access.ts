@@ -9,24 +9,24 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { CompanySettings } from "../../base/oidc.ts";
 import { PawlError } from "../../base/errors.ts";
-import type { System } from "../../system.ts";
+import type { System, Timer } from "../../system.ts";
 import { refuseCrossSite } from "../auth.ts";
 import type { TrustedProxies } from "../http/proxies.ts";
 import { groupRoutes } from "../oidc/group-routes.ts";
 import { createOidc } from "../oidc/routes.ts";
-import type { Arrival, Asker, Route } from "../registry.ts";
+import { PREFIX, route, type Arrival, type Asker, type Route } from "../registry.ts";
 import { signInRoutes } from "../routes/sign-in.ts";
-import { auditRoutes } from "./audit-routes.ts";
-import { BackOff } from "./login-backoff.ts";
-import { Callers, need, nobody, type CallersOptions, type Requester } from "./authentication.ts";
-import { OpenStreams } from "./open-streams.ts";
-import { LogIn } from "./login-route.ts";
+import { BackOff, LogIn, SignInCodes } from "./login-route.ts";
+import { Callers, need, nobody, Refusals, type CallersOptions, type Requester } from "./authentication.ts";
 import { Passwords } from "./passwords.ts";
 import { RateLimiter } from "./rate-limit.ts";
-import { Refusals } from "./auth-failures.ts";
-import { SignInCodes } from "./sign-in-codes.ts";
 import { tokenRoutes } from "./token-routes.ts";
 import { userRoutes } from "./user-routes.ts";
+import { limits } from "../../limits.ts";
+import { nextLink, pageLimit, pagesSummary, read, span } from "../reading.ts";
+import type { Backend } from "../backend.ts";
+import { reads } from "../endpoint.ts";
+import * as forms from "../../protocol/access.ts";
 
 export type Access = Asker & {
   readonly routes: readonly Route[];
@@ -146,4 +146,58 @@ export function discreet(route: Route): Route {
 
 function checkRoute({ permission, reach }: Route, caller: Requester): void {
   if (permission !== "public" && permission !== "signed-in") need(caller, permission, reach === "cluster" ? "*" : undefined);
+}
+
+// Closes streaming responses (events, live output, backups) when their caller loses access.
+// (E1) Access is rechecked when users or tokens change, and also periodically, because credentials expire.
+
+type WatchedStream = { readonly scope: string; readonly scopeNow: () => string | undefined; readonly end: () => void };
+
+class OpenStreams {
+  private readonly system: System;
+  private readonly open = new Map<EventEmitter, WatchedStream>();
+  private timer: Timer | undefined;
+
+  constructor(system: System) {
+    this.system = system;
+  }
+
+  /** `scopeNow` returns the credential's current scope, or undefined once it is invalid. */
+  hold(stream: EventEmitter, scope: string, scopeNow: () => string | undefined, end: () => void): void {
+    this.open.set(stream, { scope, scopeNow, end });
+    stream.once("close", () => {
+      this.open.delete(stream);
+      if (this.open.size > 0) return;
+      this.timer?.cancel();
+      this.timer = undefined;
+    });
+    this.timer ??= this.system.after(limits.heldLookMs, () => this.lookAgain());
+  }
+
+  private lookAgain(): void {
+    this.timer = this.system.after(limits.heldLookMs, () => this.lookAgain());
+    this.look();
+  }
+
+  look(): void {
+    for (const { scope, scopeNow, end } of this.open.values()) if (scopeNow() !== scope) end();
+  }
+}
+
+/** The route that lists audit log records. */
+function auditRoutes(backend: Backend): readonly Route[] {
+  return [
+    route({
+      ...reads("GET", `${PREFIX}/audit`, "audit:read", "list"),
+      summary: `Lists audit records, newest first: who changed what, when and from where. ${pagesSummary}`,
+      query: forms.auditQuery,
+      answers: { 200: forms.auditRecords },
+      handle: async ({ query, url, origin }) => {
+        const { book = "access", principal, cursor } = query;
+        const request = { kind: "audit", book, principal, cursor, limit: pageLimit(query.limit), ...span(query.from, query.to) } as const;
+        const { answer, headers } = await read(backend, origin, request, query.consistency);
+        return { body: answer.page.items, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
+      },
+    }),
+  ];
 }

@@ -5,17 +5,18 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { PawlError } from "../../base/errors.ts";
-import { Rights, everything, type Permission } from "../../jobs/access.ts";
+import { everything, Rights, type Permission } from "../../jobs/access.ts";
 import type { System } from "../../system.ts";
 import { adminTokens, bearerOf } from "../auth.ts";
 import type { Backend } from "../backend.ts";
 import { HttpRefusal } from "../problem.ts";
 import { Sessions, type Session } from "../http/session-cookie.ts";
 import { matchesHash, parseTokenId } from "./credentials.ts";
-import { Logins, adminLogoutsIn, isLoginValid, type Login } from "./login-tokens.ts";
+import { adminLogoutsIn, isLoginValid, Logins, Signers, type Login } from "./login-tokens.ts";
 import { PrincipalCache, type KnownPrincipal } from "./principals.ts";
-import type { Refusals } from "./auth-failures.ts";
-import { Signers } from "./signers.ts";
+import { MINUTE_MS } from "../../base/duration.ts";
+import { Exposition } from "../../base/exposition.ts";
+import { limits } from "../../limits.ts";
 
 export type Requester = {
   readonly name: string;
@@ -158,4 +159,37 @@ export function need({ name, rights }: Requester, permission: Permission, namesp
   if (namespace === undefined ? rights.mayAnywhere(permission) : rights.may(permission, namespace)) return;
   const where = namespace === undefined ? "" : namespace === "*" ? " for all namespaces" : ` in ${namespace}`;
   throw new PawlError("forbidden", `${name} lacks ${permission}${where}`);
+}
+
+// Counts rejected credentials for /metrics, and logs one warning per address per minute. Never logs the credential itself.
+
+const reasons = ["token", "password", "code", "too_many"] as const;
+export type LoginRefusal = (typeof reasons)[number];
+
+export class Refusals {
+  private readonly counts = new Map<LoginRefusal, number>(reasons.map((why) => [why, 0]));
+  private readonly system: Pick<System, "monotonicMs">;
+  private readonly warn: (fields: object, message: string) => void;
+  private minute = 0;
+  private readonly told = new Set<string>();
+
+  constructor(system: Pick<System, "monotonicMs">, warn: (fields: object, message: string) => void) {
+    this.system = system;
+    this.warn = warn;
+  }
+
+  count(why: LoginRefusal, address: string): void {
+    this.counts.set(why, (this.counts.get(why) ?? 0) + 1);
+    const minute = Math.floor(this.system.monotonicMs() / MINUTE_MS);
+    if (minute !== this.minute) this.told.clear();
+    this.minute = minute;
+    if (this.told.has(address) || this.told.size >= limits.refusedSourcesToldMax) return;
+    this.told.add(address);
+    this.warn({ from: address, why }, "a credential was refused; further refusals from this address within a minute are only counted");
+  }
+
+  text(): string {
+    const help = "Credentials that this node refused.";
+    return new Exposition().labelled("pawl_refused_credentials_total", "counter", help, "why", [...this.counts]).text;
+  }
 }

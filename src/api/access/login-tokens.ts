@@ -3,12 +3,11 @@
 // (L2) A browser login works only as a cookie, and a CLI login only as a bearer token.
 // (L3) A session created from another credential never outlives that credential.
 
-import { randomBytes } from "node:crypto";
+import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { LoginState } from "../../jobs/loginstate.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
-import type { Signers } from "./signers.ts";
 import { SECOND_MS } from "../../base/duration.ts";
 
 const PREFIX = "pawl_s_";
@@ -74,4 +73,56 @@ export function adminLogoutsIn({ adminLogouts }: LoginState): Logouts {
 export function withoutLogin({ loginsFrom = 0, endedLogins = [] }: Logouts, login: Login, nowMs: number): Logouts {
   const ended = [...endedLogins.filter(({ untilMs }) => untilMs > nowMs), { id: login.id, untilMs: login.expiresAtMs }];
   return ended.length > limits.endedLoginsMax ? { loginsFrom: loginsFrom + 1, endedLogins: [] } : { endedLogins: ended };
+}
+
+// Signs user logins with the cluster key, and admin sessions with the admin token. Every node has these keys, so any node can verify a
+// login without storing it. Retiring a key invalidates everything it signed.
+
+export type Signer = {
+  /** Identifies the key, so two clusters on one host don't mix up their cookies. */
+  readonly keyId: string;
+  sign(text: string): string;
+};
+
+const KEY_ID_CHARS = 12;
+
+export class Signers {
+  private readonly keys: () => readonly string[];
+  private of = "";
+  private made: readonly Signer[] = [];
+
+  constructor(keys: () => readonly string[]) {
+    this.keys = keys;
+  }
+
+  /** Returns all accepted signers. The first one signs new logins. */
+  all(): readonly Signer[] {
+    const keys = this.keys();
+    const text = keys.join("\n");
+    if (text !== this.of) this.made = keys.map(signerOf);
+    this.of = text;
+    return this.made;
+  }
+
+  first(): Signer {
+    return this.all()[0] as Signer;
+  }
+
+  withKeyId(keyId: string | undefined): Signer | undefined {
+    return this.all().find((signer) => signer.keyId === keyId);
+  }
+
+  signerOf(text: string, signature: string): Signer | undefined {
+    return this.all().find((signer) => {
+      const expected = Buffer.from(signer.sign(text));
+      const given = Buffer.from(signature);
+      return given.length === expected.length && timingSafeEqual(given, expected);
+    });
+  }
+}
+
+function signerOf(secret: string): Signer {
+  const key = createHmac("sha256", secret).update("pawl browser session 1").digest();
+  const sign = (text: string): string => createHmac("sha256", key).update(text).digest("base64url");
+  return { keyId: sign("name").slice(0, KEY_ID_CHARS), sign };
 }

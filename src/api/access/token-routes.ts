@@ -15,8 +15,16 @@ import { need, type Requester } from "./authentication.ts";
 import { newToken } from "./credentials.ts";
 import * as forms from "../../protocol/access.ts";
 import type { NewTokenBody } from "../../protocol/access.ts";
-import { INHERIT_ALL, grantsOf } from "./principals.ts";
-import { updatePrincipal, awaitFresh, createPrincipal, unknownName, trustedOrigin, type PrincipalRows } from "./principal-changes.ts";
+import {
+  awaitFresh,
+  createPrincipal,
+  grantsOf,
+  INHERIT_ALL,
+  trustedOrigin,
+  unknownName,
+  updatePrincipal,
+  type PrincipalRows,
+} from "./principals.ts";
 import { byName, requireEditable, checkGrants, visibleGrants, canSee } from "./user-routes.ts";
 
 export function tokenRoutes(rows: PrincipalRows, system: System): readonly Route[] {

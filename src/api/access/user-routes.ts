@@ -15,7 +15,7 @@ import { readQuery } from "../schemas.ts";
 import type { Requester } from "./authentication.ts";
 import { newCode } from "./credentials.ts";
 import * as forms from "../../protocol/access.ts";
-import { updatePrincipal, editableFields, awaitFresh, createPrincipal, unknownName, type PrincipalRows } from "./principal-changes.ts";
+import { updatePrincipal, editableFields, awaitFresh, createPrincipal, unknownName, type PrincipalRows } from "./principals.ts";
 
 export function userRoutes(rows: PrincipalRows, system: System): readonly Route[] {
   const path = `${PREFIX}/users`;

@@ -8,14 +8,14 @@ import { scheduleSetName } from "../../definition/managers.ts";
 import { isTimed, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import type { ChangeOrigin, StepChange } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
-import type { ApplyItem } from "../../protocol/apply.ts";
 import {
   scheduleSetBody,
   scheduleSetResponse,
   scheduleSetTarget,
+  type ApplyItem,
   type ScheduleSetBody,
   type ScheduleSetResult,
-} from "../../protocol/schedule-sets.ts";
+} from "../../protocol/apply.ts";
 import type { System } from "../../system.ts";
 import { need } from "../access/authentication.ts";
 import { defaultNamespace } from "../access/new-jobs.ts";

@@ -10,14 +10,15 @@ import { formatDuration, formatInstant } from "../../base/time.ts";
 import {
   BACKUP_JOB,
   BACKUP_SECRET,
+  BACKUP_TYPE,
   SYSTEM_NAMESPACE,
   uploadedBytesOf,
   type BackupPayload,
   type BackupResult,
 } from "../../definition/backup-job.ts";
 import { parseFields } from "../../definition/convert.ts";
-import { nodeInTag } from "../../definition/copies.ts";
-import type { ClassSpec, JobSpec, RuleSpec } from "../../definition/spec.ts";
+import { nodeInTag, nodeTag } from "../../definition/copies.ts";
+import type { ClassSpec, JobSpec, RuleSpec, ScheduleSpec } from "../../definition/spec.ts";
 import { policyFields } from "../../definition/table.ts";
 import type { BackupStatus, LastBackup } from "../../jobs/backups.ts";
 import type { ChangeOrigin, Consistency } from "../../jobs/views.ts";
@@ -33,7 +34,6 @@ import { read } from "../reading.ts";
 import { PREFIX, route, type Result, type Route } from "../registry.ts";
 import { findSecret, withKeyedHash } from "../routes/secrets.ts";
 import { readQuery } from "../schemas.ts";
-import { backupJobSpec } from "./job-spec.ts";
 import { backupSchedule, newBackupSchedule } from "./schemas.ts";
 
 type ScheduleRequest = Static<typeof newBackupSchedule>;
@@ -173,4 +173,41 @@ function presentLast({ atMs, node, result = "{}", warning }: LastBackup): Json {
   const { location, bytes, shared } = JSON.parse(result) as BackupResult;
   const sizes = shared && { shared_bytes: shared.bytes, uploaded_bytes: uploadedBytesOf({ bytes, shared }) };
   return { started_at: formatInstant(atMs), node_id: node, location, bytes, ...sizes, warning };
+}
+
+// The definition of the backup job. Its queue has a name that no request can use, so nobody can pause or limit it.
+
+type BackupPolicies = { readonly node?: string | undefined; readonly timeoutMs?: number | undefined };
+
+export function backupJobSpec(schedule: ScheduleSpec, payload: BackupPayload, { node, timeoutMs }: BackupPolicies = {}): JobSpec {
+  return {
+    schedule,
+    payload,
+    namespace: SYSTEM_NAMESPACE,
+    description: "Backs up the cluster. Change it with `pawl backup schedule`.",
+    labels: {},
+    paused: false,
+    keepsResult: true,
+    class: {
+      jobType: BACKUP_TYPE,
+      namespace: SYSTEM_NAMESPACE,
+      queue: SYSTEM_NAMESPACE,
+      hasPayload: true,
+      priority: "high",
+      overlap: "skip",
+      maxConcurrent: 1,
+      misfire: { policy: "fire_once", withinMs: limits.misfireWithinDefaultMs, max: limits.misfireMaxDefault },
+      retry: {
+        maxAttempts: limits.backupAttempts,
+        backoff: "exponential",
+        initialMs: limits.backupRetryMs,
+        maxMs: limits.backupRetryMaxMs,
+        multiplier: 2,
+        jitter: 0.1,
+      },
+      timeoutMs: timeoutMs ?? limits.timeoutDefaultMs,
+      delivery: "at_least_once",
+      placement: { tags: node === undefined ? [] : [nodeTag(node)], mode: "all" },
+    },
+  };
 }

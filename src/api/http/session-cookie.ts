@@ -3,8 +3,7 @@
 // (C2) All ports of a host share cookies, so the name includes the signing key's id to keep two clusters apart.
 
 import { SECOND_MS } from "../../base/duration.ts";
-import type { Inherited, Login, LoginHolder, Logins } from "../access/login-tokens.ts";
-import type { Signer, Signers } from "../access/signers.ts";
+import type { Inherited, Login, LoginHolder, Logins, Signer, Signers } from "../access/login-tokens.ts";
 import type { System } from "../../system.ts";
 
 export type Session = { readonly expiresAtMs: number; readonly cookie: string };

@@ -2,7 +2,7 @@
 
 import Type from "typebox";
 import type { TOptional, TSchema, TUnsafe } from "typebox";
-import type { FieldKind } from "../../definition/row.ts";
+import type { FieldKind } from "../../definition/fields.ts";
 import { inputFields, shownFields, type ChangeableFields, type Field, type NewFields, type ShownFields } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
 import { closed, text } from "../../protocol/schema-parts.ts";

@@ -7,7 +7,7 @@
 import { parseDuration } from "../../base/time.ts";
 import { startsInZone } from "../../schedule/rrule-lines.ts";
 import { hasZone } from "../../schedule/schedule.ts";
-import { groupNames, type FieldValues, type GroupFields, type ShownFields } from "../../definition/table.ts";
+import { allFields, groupNames, type FieldValues, type GroupFields, type ShownFields } from "../../definition/table.ts";
 import type { AlertBody, JobChangeBody, ScheduleBody } from "../schemas.ts";
 
 /** The mergeable fields of a job, as GET returns them. */
@@ -94,4 +94,27 @@ function mergeRetry(part: RetryPart, current: NonNullable<GroupFields["retry"]>)
   const first = part.initial_delay;
   const isLonger = first && longest && parseDuration(first, "retry.initial_delay") > parseDuration(longest, "retry.max_delay");
   return { ...(isLonger ? rest : current), ...part };
+}
+
+// Detects job updates that can be applied without reading the stored job. Other updates must be merged first.
+
+export function isCompletePatch({ schedule, overlap, ...change }: JobChangeBody): boolean {
+  // We need the stored job to check that immutable fields haven't changed. Alert updates take the same path, because they are too rare to
+  // optimize.
+  if (change.depends_on !== undefined || change.alert !== undefined || change.every_node !== undefined) return false;
+  const areComplete = allFields.every(({ name, parts }) => {
+    const given = (change as FieldValues)[name];
+    return !given || parts.every((part) => part.name in (given as object));
+  });
+  // The meaning of `overlap: null` depends on whether this is a one-off job.
+  return areComplete && (!schedule || isCompleteSchedule(schedule)) && overlap !== null;
+}
+
+function isCompleteSchedule({ at, cron, every, ...rest }: SchedulePart): boolean {
+  if (at) return "before" in rest && !rest.before;
+  if (!boundNames.every((name) => name in rest)) return false;
+  if (rest.any_of) return true;
+  if (every && !("anchor" in rest)) return false;
+  if (!(cron || every)) return false;
+  return "timezone" in rest && (rest.dst === null || (rest.dst?.gap !== undefined && rest.dst.overlap !== undefined));
 }

@@ -1,20 +1,19 @@
 // Converts schedules between the API's JSON and the internal spec. Converting a spec to JSON and back gives the same schedule, and keeps
 // the values that were chosen for `H` in a cron expression.
 
-import { DAY_MS } from "../../base/duration.ts";
+import { DAY_MS, HOUR_MS } from "../../base/duration.ts";
 import { hashText } from "../../base/checksum.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration, parseInstant, parseLocalTime } from "../../base/time.ts";
-import { isSeries, setAsOf, type AnySpec, type RuleSpec, type ScheduleSpec, type WhenSpec } from "../../definition/spec.ts";
+import { isSeries, setAsOf, type AnySpec, type Before, type RuleSpec, type ScheduleSpec, type WhenSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { parseRrule } from "../../schedule/rrule.ts";
-import { compileSchedule, eventsOf, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
-import { localOf, localText, instantOfLocal, zoneOf } from "../../schedule/zone.ts";
-import { checkEventsAhead, formatBefore, parseBefore } from "./before.ts";
-import { boundNames, kindNames } from "./merge-patch.ts";
-import { withoutPhrase } from "./phrases.ts";
+import { compileSchedule, countBetween, eventsOf, parseCron, scheduleOfJob, timezoneOf } from "../../schedule/schedule.ts";
+import { instantOfLocal, localOf, localText, zoneOf } from "../../schedule/zone.ts";
+import { boundNames, kindNames, type SchedulePart } from "./merge-patch.ts";
 import type { RuleBody, ScheduleBody } from "../schemas.ts";
 import { checkAfterEnd, withAfterEnd } from "./after-end.ts";
+import { readPhrase, type PhraseContext } from "../../schedule/phrase.ts";
 
 /** Parses a schedule. Pass `jobId` if it belongs to a job. Errors are "invalid" or "unprocessable", and name the bad field. */
 export function scheduleSpecOf(given: ScheduleBody, jobId?: string, nowMs?: number): ScheduleSpec {
@@ -220,4 +219,69 @@ function examplesFor(text: string): string[] {
   const dates = [text, `${year}-${b}-${a}`, ...(separator === "." ? [] : [`${year}-${a}-${b}`])];
   const times = new Set(dates.map((date) => `${date}T${hours}:${minute}`).filter((time) => parseLocalTime(time) !== undefined));
   return times.size === 0 ? ["2026-01-05T09:00"] : [...times];
+}
+
+// Converts a schedule's `before`. Days and weeks are calendar days, so "1d" and "24h" differ across a DST change.
+
+const FIELD = "schedule.before";
+
+function parseBefore(text: string): Before {
+  const totalMs = parseDuration(text, FIELD);
+  if (totalMs > limits.beforeMaxMs) throw refused(`must be at most ${limits.beforeMaxMs / DAY_MS} days`);
+  const amounts = text.toLowerCase().matchAll(/([\d.]+)\s*([dw])/g);
+  const days = Math.floor(amounts.reduce((sum, [, amount, unit]) => sum + Number(amount) * (unit === "w" ? 7 : 1), 0));
+  return { days, ms: totalMs - days * DAY_MS };
+}
+
+function formatBefore({ days, ms }: Before): string {
+  const hours = ms < HOUR_MS ? "" : `${Math.floor(ms / HOUR_MS)}H`;
+  const time = hours + (ms % HOUR_MS === 0 && (days > 0 || hours !== "") ? "" : formatDuration(ms % HOUR_MS).slice("PT".length));
+  return `P${days === 0 ? "" : `${days}D`}${time === "" ? "" : `T${time}`}`;
+}
+
+export function checkEventsAhead(spec: AnySpec, nowMs: number): void {
+  if (spec.before === undefined) return;
+  const events = eventsOf(spec);
+  const firstMs = events.nextAfter(nowMs) ?? nowMs;
+  const { count } = countBetween(events, firstMs, firstMs + spec.before.days * DAY_MS + spec.before.ms, limits.eventsAheadMax + 1);
+  if (count > limits.eventsAheadMax) throw refused(`over ${limits.eventsAheadMax} events would fit into that time; make it shorter`);
+}
+
+function refused(why: string): PawlError {
+  return new PawlError("unprocessable", `${FIELD}: ${why}`, { field: FIELD });
+}
+
+// Converts a schedule's `when` phrase into explicit fields, such as `cron` and `timezone`.
+
+const REPLACED = ["cron", "every", "rrule", "at", "any_of", "anchor"] as const;
+
+export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "timezone">): ScheduleBody {
+  if (body.when === undefined) return body;
+  const { when, timezone, dst, ...others } = body;
+  const parsed = readPhrase(when, { ...context, timezone });
+  const duplicate = [...REPLACED, ...Object.keys(parsed)].find((name) => name in others);
+  if (duplicate !== undefined) {
+    const field = `schedule.${duplicate}`;
+    throw new PawlError("invalid", `${field}: the schedule in words already sets this; remove one of the two`, { field });
+  }
+  // A single time has no zone, but the days of `before` need one.
+  if (dst === undefined) return { ...others, ...(parsed.at && others.before && timezone && { timezone }), ...parsed };
+  if (parsed.any_of === undefined) return { ...others, ...parsed, dst };
+  return { ...others, ...parsed, any_of: parsed.any_of.map((rule) => (rule.timezone === undefined ? rule : { ...rule, dst })) };
+}
+
+/** Expands a schedule phrase in an update. The phrase replaces the run times, but the job keeps its zone, window and calendar. */
+export function expandPatchPhrase(part: SchedulePart, current: ScheduleBody | null | undefined, nowMs: number): SchedulePart {
+  if (typeof part.when !== "string") return part;
+  const given = Object.fromEntries(Object.entries(part).filter(([, value]) => value !== null)) as ScheduleBody;
+  const zone = current?.timezone ?? current?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone;
+  const parsed = withoutPhrase(given, { nowMs, usualZone: part.timezone === null ? undefined : zone });
+  if ((parsed.at ?? parsed.at_boot) !== undefined) return parsed;
+  const cleared = Object.entries(part).filter(([, value]) => value === null);
+  return {
+    ...Object.fromEntries(cleared),
+    after_end: null,
+    ...(parsed.timezone === undefined && { timezone: null, dst: null }),
+    ...parsed,
+  };
 }

@@ -10,15 +10,20 @@ import type { System } from "../../system.ts";
 import type { Callers } from "../access/authentication.ts";
 import type { Warn } from "../access/audited-actions.ts";
 import { RateLimiter } from "../access/rate-limit.ts";
-import { awaitFresh, type PrincipalRows } from "../access/principal-changes.ts";
+import { awaitFresh, editableFields, trustedOrigin, type PrincipalRows } from "../access/principals.ts";
 import type { Call, Result } from "../registry.ts";
 import { securedFor } from "../http/session-cookie.ts";
-import { userFor } from "./accounts.ts";
-import type * as forms from "../../protocol/oidc.ts";
-import { PendingCookies, openPending, sealPending, type PendingLogin } from "./pending-logins.ts";
-import { Provider } from "./provider.ts";
+import type * as forms from "../../protocol/access.ts";
+import { Provider, type OidcIdentity } from "./provider.ts";
 import { NotLoggedIn } from "./errors.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
+import { digest } from "../../base/checksum.ts";
+import { groupGrantsIn, rowNameOfGroup } from "../../jobs/companygroups.ts";
+import type { Principal } from "../../jobs/tables/principals.ts";
+import type { ChangeOrigin } from "../../jobs/views.ts";
+import { isPrincipalName } from "../../protocol/access.ts";
+import { seal, unseal } from "../access/sealing.ts";
+import type { Signers } from "../access/login-tokens.ts";
 
 export type OidcOutcome = "ok" | "refused" | "no_access" | "provider_error";
 export type OidcParts = { readonly rows: PrincipalRows; readonly callers: Callers; readonly system: System; readonly warn: Warn };
@@ -131,5 +136,138 @@ export class Flows {
     const providerSaid = error instanceof NotLoggedIn ? error.providerSaid : undefined;
     const fields = { outcome, why: error.message, providerSaid, from: origin.from };
     this.parts.warn(fields, "a company login failed; more like it within a minute are only counted");
+  }
+}
+
+// Maps a verified OIDC identity to a user. Users are looked up by issuer and subject, never by name, so nobody can take over an account by
+// choosing a name. The user's row lists only the groups that are mapped to roles, and is rewritten only when that list changes.
+
+const GROUPS_SHOWN = 10;
+
+/** Throws "forbidden" if the person isn't allowed to log in. A user who has left every mapped group also loses their grants. */
+export async function userFor(rows: PrincipalRows, person: OidcIdentity, origin: ChangeOrigin, groupsClaim: string): Promise<Principal> {
+  const { backend, people } = rows;
+  // The provider omitted the groups, so leave the user's grants unchanged.
+  if (person.hasTooManyGroups) {
+    const how = "An admin should have it send only the groups that are assigned to Pawl's application";
+    throw new PawlError("forbidden", `${person.name} is in too many groups, so the provider sent none. ${how}`);
+  }
+  const subject = digest(JSON.stringify([person.issuer, person.subject]));
+  for (let left: number = limits.changeMergesMax; left > 0; left--) {
+    await awaitFresh(backend);
+    const row = [...people.all()].find(({ company }) => company?.subject === subject);
+    const groups = [...new Set(person.groups)].filter((group) => people.named(rowNameOfGroup(group)) !== undefined).sort();
+    if (JSON.stringify(groups) === JSON.stringify(row?.company?.groups ?? [])) {
+      if (row === undefined || groups.length === 0) throw noAccess(person, groupsClaim);
+      return row;
+    }
+    if (groups.length > limits.companyGroupsMax) {
+      throw new PawlError("forbidden", `${person.name} is in ${groups.length} mapped groups; the limit is ${limits.companyGroupsMax}`);
+    }
+    if (row === undefined) checkUserLimit(rows);
+    const current = row === undefined ? ({ kind: "user", name: freeName(rows, person) } as const) : editableFields(row);
+    const value = { ...current, grants: groupGrantsIn(people.all())(groups), company: { subject, groups } };
+    const change = { kind: "principal", name: value.name, number: row?.number ?? 0, from: row?.index ?? 0, value } as const;
+    await backend.change(change, trustedOrigin(value.name, origin, "company login")).catch((error: unknown) => {
+      // Retry if a concurrent login by the same person won the race.
+      if (!(error instanceof PawlError) || (error.code !== "conflict" && error.code !== "exists")) throw error;
+    });
+  }
+  throw new PawlError("conflict", `the user ${person.name} keeps changing; try again`);
+}
+
+function checkUserLimit({ people }: PrincipalRows): void {
+  if ([...people.all()].filter(({ company }) => company !== undefined).length < limits.companyUsersMax) return;
+  const how = "An admin can remove users who have left with `pawl user rm`";
+  throw new PawlError("forbidden", `Pawl already has ${limits.companyUsersMax} company users, which is the limit. ${how}`);
+}
+
+function freeName({ people }: PrincipalRows, { name }: OidcIdentity): string {
+  const other = "set login.name_claim to another claim, such as email";
+  if (!isPrincipalName(name)) throw new PawlError("forbidden", `"${name}" can't be a user's name in Pawl. An admin can ${other}`);
+  const taken = people.named(name);
+  if (taken === undefined) return name;
+  const holder = taken.company === undefined ? `a local ${taken.kind}` : "another company account";
+  const how = `An admin can remove it with \`pawl ${taken.kind} rm ${name}\`, or ${other}`;
+  throw new PawlError("forbidden", `the name ${name} already belongs to ${holder}. ${how}`);
+}
+
+function noAccess({ name, groups, hasDomain }: OidcIdentity, groupsClaim: string): PawlError {
+  if (groups === undefined) {
+    const how = hasDomain
+      ? 'Google sends no groups. An admin can set login.groups_claim to "hd" and map your domain, or to "email" and map each address'
+      : "An admin should check login.groups_claim, login.scopes, and which groups the provider sends to Pawl";
+    return new PawlError("forbidden", `${name} has no access, because the provider sent no "${groupsClaim}" claim. ${how}`);
+  }
+  const shown = groups
+    .slice(0, GROUPS_SHOWN)
+    .map((group) => JSON.stringify(group.slice(0, limits.groupNameMaxChars)))
+    .join(", ");
+  const more = groups.length > GROUPS_SHOWN ? ` and ${groups.length - GROUPS_SHOWN} more` : "";
+  const how = "Ask an admin to run `pawl access map GROUP --grant ROLE@NAMESPACE`";
+  return new PawlError("forbidden", `${name} isn't in any group that has access to Pawl. Your groups: ${shown || "none"}${more}. ${how}`);
+}
+
+// Encrypts the state of a login in progress, using a key that all nodes share. The CLI or a browser cookie holds the encrypted state, so
+// the nodes store nothing. A browser can finish only a login that it started, which prevents login CSRF.
+
+export type PendingLogin = { readonly verifier: string; readonly expiresAtMs: number } & (
+  | { readonly flow: "dashboard" | "browser"; readonly state: string; readonly nonce: string; readonly back?: string }
+  | { readonly flow: "device"; readonly deviceCode: string }
+);
+
+const PURPOSE = "key of pending company logins";
+const NAME_CHARS = 12;
+
+export function sealPending(signers: Signers, pending: PendingLogin): string {
+  return seal(signers, PURPOSE, JSON.stringify(pending));
+}
+
+/** Returns undefined if the text wasn't encrypted by this cluster or has expired. */
+export function openPending(signers: Signers, text: string, nowMs: number): PendingLogin | undefined {
+  const json = unseal(signers, PURPOSE, text);
+  const pending = json === undefined ? undefined : (JSON.parse(json) as PendingLogin);
+  return pending !== undefined && pending.expiresAtMs > nowMs ? pending : undefined;
+}
+
+/** Keeps one cookie per pending login, named after its OAuth `state`, because several tabs may renew their session at once. */
+export class PendingCookies {
+  private readonly prefix: string;
+  private readonly attributes: string;
+
+  constructor(isSecure: boolean) {
+    this.prefix = `${isSecure ? "__Host-" : ""}pawl-login-`;
+    this.attributes = `; Path=/; HttpOnly; SameSite=Strict${isSecure ? "; Secure" : ""}`;
+  }
+
+  /** Returns the Set-Cookie values for this login. They also clear the oldest abandoned logins, so the header stays small enough. */
+  add(state: string, sealed: string, header: string | undefined): string[] {
+    const names = this.in(header).map(([name]) => name);
+    const dropped = names.slice(0, Math.max(0, names.length + 1 - limits.companyPendingCookiesMax));
+    return [this.cookie(this.nameOf(state), sealed, limits.companyPendingMs), ...dropped.map((name) => this.cookie(name, "", 0))];
+  }
+
+  find(state: string, header: string | undefined): string | undefined {
+    return this.in(header).find(([name]) => name === this.nameOf(state))?.[1];
+  }
+
+  drop(state: string): string {
+    return this.cookie(this.nameOf(state), "", 0);
+  }
+
+  private nameOf(state: string): string {
+    return this.prefix + state.slice(0, NAME_CHARS);
+  }
+
+  private cookie(name: string, value: string, validMs: number): string {
+    return `${name}=${value}; Max-Age=${validMs / 1_000}${this.attributes}`;
+  }
+
+  /** Returns the pending-login cookies in the order browsers send them: oldest first. */
+  private in(header = ""): (readonly [name: string, value: string])[] {
+    return header.split(/; ?/).flatMap((each) => {
+      const [, name = "", value = ""] = /^([\w-]+)=([\w-]*)$/.exec(each) ?? [];
+      return name.startsWith(this.prefix) ? [[name, value] as const] : [];
+    });
   }
 }

@@ -7,13 +7,13 @@ import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
 import type { Principal } from "../../jobs/tables/principals.ts";
 import type { Requester } from "../access/authentication.ts";
 import { deleted } from "../../protocol/access.ts";
-import { awaitFresh, changeWithRetry, type PrincipalRows } from "../access/principal-changes.ts";
+import { awaitFresh, changeWithRetry, type PrincipalRows } from "../access/principals.ts";
 import { byName, checkGrants, visibleGrants, canSee } from "../access/user-routes.ts";
 import type { Json } from "../present.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
-import * as forms from "../../protocol/oidc.ts";
+import * as forms from "../../protocol/access.ts";
 
 export function groupRoutes(rows: PrincipalRows): readonly Route[] {
   const { backend, people } = rows;

@@ -7,7 +7,7 @@ import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import { checkSite } from "../routes/sign-in.ts";
 import type { OidcOutcome, OidcParts, Flows } from "./flows.ts";
-import * as forms from "../../protocol/oidc.ts";
+import * as forms from "../../protocol/access.ts";
 
 export type OidcService = { readonly routes: readonly Route[]; metrics(): string };
 

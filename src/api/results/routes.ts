@@ -2,7 +2,7 @@
 // number of open requests. It also ends a request if the caller disconnects, or if this node can no longer receive results.
 
 import { noSuchJob, PawlError } from "../../base/errors.ts";
-import { parseOutboxReceipt } from "../../base/outbox-receipts.ts";
+import { parseOutboxReceipt } from "../../base/derived-ids.ts";
 import { parseDuration } from "../../base/time.ts";
 import { parseReceipt, type AwaitedJob, type IndexedOutcome, type ResultsQuery } from "../../jobs/results.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
@@ -13,7 +13,7 @@ import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";
 import { FairShare } from "../http/fair-share.ts";
-import { presentWait } from "../responses/step-json.ts";
+import { presentWait } from "../responses/run-json.ts";
 import { statusOf } from "../present.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";

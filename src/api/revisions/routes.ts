@@ -1,9 +1,18 @@
 // Routes for a job's revisions. A rollback is an ordinary update. Only callers who can read the audit log see who made a change.
 
 import { PawlError } from "../../base/errors.ts";
-import type { JobRevision, JobRevisions } from "../../protocol/revisions.ts";
+import {
+  diffQuery,
+  diffResponse,
+  revisionsResponse,
+  rollbackBody,
+  type JobRevision,
+  type JobRevisions,
+  type RevisionChange,
+  type RevisionChanges,
+} from "../../protocol/revisions.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { isTimed, type JobPatch } from "../../definition/spec.ts";
+import { isTimed, type JobPatch, type JobSpec } from "../../definition/spec.ts";
 import { ownCommit } from "../../jobs/managed.ts";
 import type { Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
@@ -12,8 +21,7 @@ import type { Requester } from "../access/authentication.ts";
 import { scoped } from "../access/new-jobs.ts";
 import * as answers from "../answers.ts";
 import { DUE_FIELD, patchOf } from "../apply/decide.ts";
-import { fieldChanges } from "../apply/field-diff.ts";
-import { jobFields, parseSpec } from "../apply/desired-state.ts";
+import { fieldChanges, jobFields, parseSpec } from "../apply/desired-state.ts";
 import type { Backend } from "../backend.ts";
 import { changed, isNotFound, notThere } from "../responses/change-result.ts";
 import { refuseCopy } from "../job-input/every-node.ts";
@@ -24,11 +32,14 @@ import { PREFIX, route, type Call, type Result, type Route } from "../registry.t
 import { readQuery } from "../schemas.ts";
 import { checkSecrets } from "../routes/secrets.ts";
 import { checkEventsLeft, checkFuture } from "../job-input/schedule.ts";
-import { checkCondition, parsePrecondition, etagOf, firstAnswer } from "../routes/update-job.ts";
-import { onlyCreator } from "./creators.ts";
-import { diffResponse, diffQuery, revisionsResponse, rollbackBody } from "../../protocol/revisions.ts";
-import { changesBetween, specOfRevision, revisionHistory } from "./history.ts";
+import { checkCondition, etagOf, firstAnswer, parsePrecondition } from "../routes/update-job.ts";
 import { refuseBackupJob } from "../job-input/backup-job.ts";
+import type { StoredAuditRecord } from "../../jobs/auditrecord.ts";
+import { utf8Bytes } from "../../base/bytes.ts";
+import { formatInstant } from "../../base/time.ts";
+import { specFrom, specText } from "../../definition/stored.ts";
+import { applyUndo, onlyRevision, readChanges, type OldestRevision, type Turn } from "../../jobs/past.ts";
+import { fullHistory } from "../why/past-state.ts";
 
 /** When looking for the record of a job's creation, search at most this many audit records with the same timestamp. */
 const RECORDS_SEARCHED = 128;
@@ -174,4 +185,103 @@ async function rollbackPatch(backend: Backend, caller: Requester, job: JobView, 
     }
   }
   return scoped(patch, wanted.namespace, caller);
+}
+
+// Infers who created a job when the audit log has no record for that specific job. This happens if the job came in a batch, or if several
+// actions were combined into one record.
+
+/** Matches the target of a batch's audit record. Job ids never contain a space. */
+const BATCH = /^\d+ jobs$/;
+
+/**
+ * Works out who created a job from that minute's audit records. It could be anyone who submitted a batch at `createdAtMs`. It could also be
+ * anyone whose changes were too frequent to be audited one by one. Returns undefined unless there is exactly one candidate.
+ */
+export function onlyCreator(records: readonly StoredAuditRecord[], createdAtMs: number, namespace: string): string | undefined {
+  const candidates = new Set<string>();
+  const counts = new Map<string, number>();
+  for (const { action, at, count, principal, target = "", namespace: where } of records) {
+    const atMs = Date.parse(at);
+    // If a batch spans several namespaces, its audit record doesn't name any of them.
+    if (action !== "job.create" || count !== undefined || atMs > createdAtMs || (where ?? namespace) !== namespace) continue;
+    const key = `${principal} ${where ?? ""}`;
+    const written = (counts.get(key) ?? 0) + 1;
+    counts.set(key, written);
+    if (written >= limits.auditWholePerMinute || (atMs === createdAtMs && BATCH.test(target))) candidates.add(principal);
+  }
+  return candidates.size === 1 ? [...candidates][0] : undefined;
+}
+
+// Rebuilds a job's earlier revisions from its current spec and change history, and lists what each one changed.
+
+type StoredRevision = OldestRevision & { readonly spec: JobSpec };
+type RevisionAccess = { readonly seesPayload: boolean; readonly seesNames: boolean };
+
+const actions = { pause: "paused", resume: "resumed", reschedule: "changed", edit: "changed", delete: "deleted" } as const;
+
+/** Returns revisions newest first. Consecutive revisions with the same fields share one `spec`. */
+export function storedRevisions(job: JobView): StoredRevision[] {
+  const { turns = [], oldest = onlyRevision(job, job.revision) } = readChanges(job, job.revision) ?? {};
+  const revisions: StoredRevision[] = [];
+  let { spec } = job;
+  let stored = utf8Bytes(job.storedSpec ?? "");
+  for (const { revision, undo, atMs, did, by, apply } of turns.toReversed()) {
+    if (revision === undefined) continue;
+    revisions.push({ revision, atMs, did, by, apply, spec });
+    if (undo === undefined) continue;
+    stored = applyUndo(stored, undo);
+    spec = specFrom(stored);
+  }
+  return [...revisions, { ...oldest, spec }];
+}
+
+/** Returns a revision's spec. If the history skips that revision, the one before it is used. `field` is for error messages. */
+export function specOfRevision(job: JobView, wanted: number, field: string): JobSpec {
+  const revisions = storedRevisions(job);
+  const found = wanted > job.revision ? undefined : revisions.find(({ revision }) => revision <= wanted);
+  if (found !== undefined) return found.spec;
+  const oldest = revisions.at(-1)?.revision;
+  const available = oldest === job.revision ? `only revision ${oldest}` : `revisions ${oldest} to ${job.revision}`;
+  const why = wanted > job.revision ? "doesn't exist" : "is no longer kept";
+  throw new PawlError("unprocessable", `revision ${wanted} ${why}: ${job.jobId} has ${available}`, { field });
+}
+
+function changesBetween(from: JobSpec, to: JobSpec, seesPayload: boolean): RevisionChanges {
+  const all: RevisionChange[] = from === to ? [] : fieldChanges(jobFields(from), jobFields(to), undefined);
+  // Hide the payload's keys as well as its values.
+  const others = seesPayload ? all : all.filter(({ field }) => !/^payload(?:\.|$)/.test(field));
+  const changes = others.length === all.length ? all : [{ field: "payload", hidden: true }, ...others];
+  const more = changes.length - limits.revisionChangesMax;
+  return more > 0 ? { changes: changes.slice(0, limits.revisionChangesMax), more } : { changes };
+}
+
+/** Lists the revisions newest first, interleaved with actions that created no revision. */
+export function revisionHistory(job: JobView, { seesPayload, seesNames }: RevisionAccess): JobRevision[] {
+  const revisions = storedRevisions(job);
+  const texts = revisions.map(({ spec }) => specText({ ...spec, paused: false }));
+  const entry = ({ revision, atMs, did, by, apply }: OldestRevision | Turn): JobRevision => ({
+    revision: revision ?? null,
+    at: atMs === undefined ? null : formatInstant(atMs),
+    action: revision === 1 ? "created" : actions[did ?? "edit"],
+    by: (seesNames ? by : undefined) ?? null,
+    ...(apply && { apply: { name: apply.name, commit: apply.commit ?? null } }),
+    changes: [],
+  });
+  const history = revisions.map((each, at): JobRevision => {
+    const before = revisions[at + 1];
+    if (before === undefined) return { ...entry(each), ...(each.revision > 1 && { truncated: true }) };
+    const same = revisions[texts.indexOf(texts[at] as string, at + 1)];
+    const sameAs = same !== undefined && same !== before && { same_as: same.revision };
+    return { ...entry(each), ...changesBetween(before.spec, each.spec, seesPayload), ...sameAs };
+  });
+  const sinceMs = revisions.at(-1)?.atMs ?? 0;
+  for (const turn of fullHistory(job)?.turns ?? []) {
+    if ((turn.did !== "delete" && turn.withOthers === undefined) || turn.atMs < sinceMs) continue;
+    history.splice(
+      history.findIndex(({ at }) => at === null || Date.parse(at) <= turn.atMs),
+      0,
+      entry(turn),
+    );
+  }
+  return history;
 }

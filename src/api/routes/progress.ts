@@ -12,7 +12,6 @@ import type { Requester } from "../access/authentication.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
 import { changed } from "../responses/change-result.ts";
-import { Throttle } from "../http/throttle.ts";
 import { read } from "../reading.ts";
 import { changes } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
@@ -113,4 +112,35 @@ async function checkMayReport(
     throw new PawlError("forbidden", `${name} lacks executions:report in ${space}`);
   }
   throw new PawlError("not_found", `there is no execution ${executionId}`, { field: "execution_id" });
+}
+
+/** Enforces a minimum interval between repeats of the same action on this node. */
+class Throttle {
+  private readonly system: System;
+  private readonly everyMs: number;
+  private readonly most: number;
+  /** When each action last ran, oldest first. */
+  private readonly doneAtMs = new Map<string, number>();
+
+  constructor(system: System, everyMs: number, maxEntries: number) {
+    this.system = system;
+    this.everyMs = everyMs;
+    this.most = maxEntries;
+  }
+
+  /** Throws "overloaded" if the action ran too recently. `what` names it in the error message. */
+  take(id: string, what: string): void {
+    const { doneAtMs, everyMs } = this;
+    const nowMs = this.system.monotonicMs();
+    const sinceMs = nowMs - (doneAtMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    if (sinceMs < everyMs) {
+      throw new PawlError("overloaded", `${what} is accepted once every ${everyMs / 1_000} s; this came after ${Math.floor(sinceMs)} ms`);
+    }
+    doneAtMs.delete(id);
+    doneAtMs.set(id, nowMs);
+    for (const [oldest, atMs] of doneAtMs) {
+      if (nowMs - atMs < everyMs && doneAtMs.size <= this.most) return;
+      doneAtMs.delete(oldest);
+    }
+  }
 }

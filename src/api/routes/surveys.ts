@@ -5,7 +5,7 @@ import type { Static } from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { listedStatuses, type ListedStatus } from "../../jobs/places.ts";
 import type { Answer, Consistency, Query } from "../../jobs/views.ts";
-import type { StatusCounts, SurveyQuestion } from "../../jobs/views/surveys.ts";
+import type { StatusCounts, SurveyQuestion } from "../../jobs/views/filters.ts";
 import { limits } from "../../limits.ts";
 import type { Backend } from "../backend.ts";
 import { reads } from "../endpoint.ts";

@@ -5,20 +5,19 @@
 
 import { advice } from "../../base/values.ts";
 import { hashText } from "../../base/checksum.ts";
-import { isTimed, runsAhead, runsOnce } from "../../definition/spec.ts";
+import { isTimed, runsAhead, runsOnce, type AnySpec, type CalendarUse } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
-import { scheduleOfJob, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
-import { rewindState, currentState, type PastState } from "./past-state.ts";
+import { countBetween, eventsOf, scheduleOfJob, timezoneOf, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
+import { currentState, rewindState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
-import { dueIn, eventOf, lastBefore } from "./due-times.ts";
+import { dueIn, eventOf, lastBefore, type Moment } from "./moment.ts";
 import type { Cause, Facts } from "./facts.ts";
-import type { Moment } from "./moment.ts";
-import { nearlyDue } from "./nearly-due.ts";
-import { explainRun, explainWait } from "./run-outcome.ts";
-import { explainEnded, explainRunLimit } from "./window.ts";
+import { explainAfterEnd, explainPlannedSkip, explainRun, explainWait, onlyAt } from "./run-outcome.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
-import { explainAfterEnd, explainPlannedSkip, onlyAt } from "./skips.ts";
 import { endings } from "../../jobs/history.ts";
+import { DAY_MS } from "../../base/duration.ts";
+import { localText } from "../../schedule/zone.ts";
+import { managerText, resetCommand, splitScheduleSet } from "../../definition/managers.ts";
 
 /**
  * Returns the time range to search in the history. If the due time is known, the range covers only that instant, so that nearby manual runs
@@ -281,4 +280,111 @@ function explainUnrecorded({ job, clock, isCut = false }: Facts, { schedule, isK
   // Every other reason for a missing record has been ruled out, so a bulk operation must have paused the job (W1).
   const text = "It was paused then by a bulk operation. Who started it and how long the pause lasted are no longer known.";
   return { code: "paused", text, next: `${advice`job trigger ${jobId}`} runs it now`, dueAtMs };
+}
+
+// Explains why a job wasn't due at a time that seems to match its schedule: DST, a day off, or the schedule's start or end.
+
+type DstOptions = { readonly gap?: "run_at_gap_end"; readonly overlap?: "both" };
+
+/** Explains why the job wasn't due, if the cause is DST, its calendar, or its start or end date. Otherwise returns undefined. */
+function nearlyDue(facts: Facts, spec: ScheduleSpec, { fromMs, toMs }: Moment): Cause | undefined {
+  const { clock } = facts;
+  const { jobId } = facts.job;
+  const isDueBy = (other: ScheduleSpec): boolean => dueIn(timesOf(other, jobId), fromMs, toMs) !== undefined;
+  const next = `${advice`job trigger ${jobId}`} runs it now`;
+  if (spec.kind === "any") {
+    if (isDueBy({ ...spec, startMs: undefined, endMs: undefined })) return explainOutside(facts, spec, fromMs);
+    if (spec.calendar !== undefined && isDueBy({ ...spec, calendar: undefined })) return explainHoliday(facts, spec, spec.calendar, fromMs);
+  }
+  if (isDueBy(withDst(spec, { gap: "run_at_gap_end" }))) {
+    const text = `DST moved the clocks forward to ${clock.at(fromMs)}, so its time didn't exist that day. The job skips such times.`;
+    return { code: "clock_change", text, next };
+  }
+  if (!isDueBy(withDst(spec, { overlap: "both" }))) return undefined;
+  return { code: "clock_change", text: `Because of DST, ${clock.at(fromMs)} occurred twice that day. The job runs only once.`, next };
+}
+
+/** With `before`, the calendar, the window and DST judge the events. */
+function timesOf(spec: ScheduleSpec, jobId: string): DueTimes {
+  return runsAhead(spec) ? eventsOf(spec) : scheduleOfJob(spec, hashText(jobId));
+}
+
+function withDst<Spec extends ScheduleSpec>(spec: Spec, dst: DstOptions): ScheduleSpec {
+  if (spec.kind === "any") return { ...spec, of: spec.of.map((each) => withDst(each, dst) as typeof each) };
+  return "gap" in spec ? { ...spec, ...dst } : spec;
+}
+
+function explainHoliday({ job: { jobId }, clock }: Facts, spec: AnySpec, { name, onHoliday, days }: CalendarUse, atMs: number): Cause {
+  const schedule = timesOf(spec, jobId);
+  const insteadMs = onHoliday === "previous" ? lastBefore(schedule, atMs) : schedule.nextAfter(atMs);
+  const isMoved = onHoliday !== "skip" && insteadMs !== undefined;
+  const subject = runsAhead(spec) ? "the event is" : "the job is due";
+  const then = isMoved ? `${subject} at ${clock.at(insteadMs)} instead` : "the job doesn't run on days off";
+  const [, day = ""] = localText(atMs, timezoneOf(spec)).split(" ");
+  const holiday = days?.names?.get(Date.parse(day) / DAY_MS);
+  const text = `That is a day off in the calendar ${name}${holiday === undefined ? "" : ` (${holiday})`}, and ${then}.`;
+  return { code: "holiday", text, next: `${advice`calendar get ${name}`} shows the days off` };
+}
+
+// Explains times when a schedule is inactive: before start_at, after end_at, or after reaching max_executions.
+
+const code = "outside_window";
+
+function explainOutside(facts: Facts, spec: AnySpec, atMs: number): Cause {
+  const { job, clock, nowMs } = facts;
+  const { jobId } = job;
+  const { schedule } = job.spec;
+  const isBefore = spec.startMs !== undefined && atMs < spec.startMs;
+  const removed = isBefore || schedule !== spec ? undefined : explainRemoved(facts, spec);
+  if (removed !== undefined) return removed;
+  const edgeMs = (isBefore ? spec.startMs : spec.endMs) ?? atMs;
+  const [did, does] = isBefore ? ["started", "starts"] : ["ended", "ends"];
+  const text = `Its schedule ${edgeMs > nowMs ? does : did} at ${clock.at(edgeMs)}: nothing is due ${isBefore ? "before" : "after"} that.`;
+  const changes = `${advice`job update ${jobId} ${[isBefore ? "--start-at" : "--end-at", "TIME"]}`} changes that`;
+  return { code, text, next: schedule === spec ? changes : `${advice`job trigger ${jobId}`} runs it now` };
+}
+
+/** Explains that the job finished because its schedule ended. Returns undefined if the schedule has no end. */
+function explainEnded(facts: Facts, schedule: DueTimes | undefined): Cause | undefined {
+  const { job, clock } = facts;
+  const { jobId, lastScheduledAtMs } = job;
+  const { schedule: spec } = job.spec;
+  if (spec.kind !== "any") return undefined;
+  const { endMs, runsMax } = spec;
+  const last = lastScheduledAtMs === undefined ? "" : `, the last one at ${clock.at(lastScheduledAtMs)}`;
+  const again = `${advice`job rm ${jobId}`} frees its ID, so you can create it again with`;
+  const isOver = runsMax === undefined || schedule?.nextAfter(lastScheduledAtMs ?? 0) === undefined;
+  if (endMs !== undefined && isOver) {
+    const text = `Its schedule ended at ${clock.at(endMs)}, so the job is finished: nothing is due after that.`;
+    return explainRemoved(facts, spec) ?? { code, text, next: `${again} a later \`--end-at\`` };
+  }
+  if (runsMax === undefined || isOver) return undefined;
+  return { code, text: `It had reached its limit of ${runsText(runsMax)}${last}.`, next: `${again} a higher \`--max-executions\`` };
+}
+
+/** A set removes a job by ending its schedule, and then no longer manages it. */
+function explainRemoved({ job, past, clock }: Facts, { endMs }: AnySpec): Cause | undefined {
+  const set = past?.turns.findLast(({ did }) => did === "reschedule")?.apply?.name ?? "";
+  const own = splitScheduleSet(set);
+  if (own === undefined || endMs === undefined || job.managedBy !== undefined) return undefined;
+  const text = `Its schedule ended at ${clock.at(endMs)}, when \`${managerText(set)}\` no longer listed it.`;
+  return { code, text, next: `add it to that list again; after a rollback, run \`${resetCommand(own)}\`, and restart the application` };
+}
+
+/** Explains that max_executions rules out a run at this due time. Returns undefined if the limit allows the run. */
+function explainRunLimit({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAtMs: number): Cause | undefined {
+  const { jobId, nextDueAtMs, lastScheduledAtMs = 0, runsMade = 0 } = job;
+  const { schedule: spec } = job.spec;
+  if (spec.kind !== "any" || spec.runsMax === undefined) return undefined;
+  const left = spec.runsMax - runsMade;
+  const next = `${advice`job update ${jobId} --max-executions N`} raises the limit`;
+  if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${runsText(spec.runsMax)}.`, next };
+  if (left <= 0 || dueAtMs <= nowMs || nextDueAtMs === undefined) return undefined;
+  const { count, lastMs } = countBetween(schedule, nextDueAtMs, dueAtMs, left);
+  if (count < left || lastMs >= dueAtMs) return undefined;
+  return { code, text: `It has only ${runsText(left)} left, the last one at ${clock.at(lastMs)}.`, next };
+}
+
+function runsText(count: number): string {
+  return count === 1 ? "1 run" : `${count} runs`;
 }

@@ -5,7 +5,7 @@ import { noSuchJob } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { ChangeHistory, Turn } from "../../jobs/past.ts";
 import { isTimed, runsAhead } from "../../definition/spec.ts";
-import type { Consistency, ExecutionView, JobView, Query, HookView } from "../../jobs/views.ts";
+import type { Consistency, ExecutionView, HookView, JobView, Query } from "../../jobs/views.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";
 import type { System } from "../../system.ts";
 import { limits } from "../../limits.ts";
@@ -18,20 +18,20 @@ import { reads } from "../endpoint.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { whyQuery } from "../schemas.ts";
 import { fullHistory } from "./past-state.ts";
-import { asWait, stepFor, withBlockers } from "./blockers.ts";
+import { asWait, runNow, SEE_NODES, stepFor, withBlockers } from "./blockers.ts";
 import { causeAt, causeNow, searchRange } from "./cause.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { checkZone, TimeFormatter, parseMoment, type Moment } from "./moment.ts";
-import { explainCopiesAt, explainCopiesNow, explainNoCopies } from "./every-node.ts";
-import { dueIn } from "./due-times.ts";
-import { explainRun, hadStarted } from "./run-outcome.ts";
+import { checkZone, dueIn, parseMoment, TimeFormatter, type Moment } from "./moment.ts";
+import { afterWaiting, explainRun, hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 import { hashText } from "../../base/checksum.ts";
 import { CROWDED } from "../../jobs/events.ts";
 import { Series } from "../../schedule/series.ts";
-import { offeredStep } from "./offered.ts";
 import { hookFor } from "../../base/abilities.ts";
-import { withHook, withRelatives } from "./hooks.ts";
+import { advice } from "../../base/values.ts";
+import { parentText } from "../../descriptions/parents.ts";
+import { leftoverAdvice } from "../../jobs/views/leftovers.ts";
+import { TARGET_WAIT } from "../../jobs/views/waiting.ts";
 
 const PAGES_MAX = 8;
 /** When a run was skipped because another was still in progress, search this many earlier runs for that other run. */
@@ -192,4 +192,101 @@ function present(job: JobView, found: Cause, atMs: number, timezone: string): Js
       ...(blocker.kind === "key_order" && { job_id: blocker.jobId }),
     })),
   };
+}
+
+// Explains an every-node job by summarizing the runs of its per-node copies, since the job itself never runs.
+
+/** Takes the explanation for the parent job (`own`) and appends a summary of the job's copies. */
+function explainCopiesNow({ copies }: JobView, own: Cause): Cause {
+  const { nodes = [], text } = copies ?? {};
+  if (nodes.length === 0) return own;
+  const outlier = nodes.find(({ status }) => status !== "completed" && status !== "scheduled" && status !== "running");
+  const summary = `${own.text} On its nodes: ${text}.`;
+  if (outlier?.reason !== undefined) return { ...own, text: `${summary} There is no room for ${outlier.jobId}: ${outlier.reason}.` };
+  return { ...own, text: summary, next: outlier === undefined || own.code === "paused" ? own.next : nextFor(outlier) };
+}
+
+/** Combines the per-node copies' explanations for the requested time. Only runs with status "completed" count as successful. */
+function explainCopiesAt(causes: readonly (readonly [CopyView, Cause])[]): Cause | undefined {
+  const [first] = causes;
+  if (first === undefined) return undefined;
+  const { code, text, dueAtMs } = first[1];
+  if (causes.every(([, cause]) => cause.run === undefined && cause.text === text)) return { ...first[1], next: nextFor(first[0]) };
+  const others = causes.filter(([, { run }]) => run?.status !== "completed");
+  const [outlier] = others;
+  const summary = `It completed on ${causes.length - others.length} of ${causes.length} nodes.`;
+  if (outlier === undefined) return { code, text: summary, next: nextFor(first[0]), dueAtMs };
+  const named = others.slice(0, limits.summaryNodesMax).map(([{ nodeId }, cause]) => `${nodeId}: ${cause.text}`);
+  const rest = others.length > named.length ? [`${others.length - named.length} more didn't complete.`] : [];
+  const hasRun = causes.some(([, { run }]) => run !== undefined);
+  const parts = hasRun ? [summary, ...named, ...rest] : named;
+  return { code: outlier[1].code, text: parts.join(" "), next: nextFor(outlier[0]), dueAtMs: outlier[1].dueAtMs };
+}
+
+/** Explains why the job didn't run at a time when no node had a copy of it. Returns undefined if the job didn't exist yet. */
+function explainNoCopies({ job }: Pick<Facts, "job">, { fromMs }: Moment): Cause | undefined {
+  if (fromMs < job.createdAtMs) return undefined;
+  return { code: "not_due", text: "It runs on every matching node, but none of the current nodes matched at that time.", next: SEE_NODES };
+}
+
+function nextFor({ jobId, nodeId }: CopyView): string {
+  return `${advice`job history ${jobId}`} shows its runs on ${nodeId}`;
+}
+
+// Adds to an explanation what became of the run's hook, whom the job belongs to, and what a redrive would risk.
+
+function withHook(cause: Cause, hook: HookView | undefined): Cause {
+  if (hook === undefined) return cause;
+  const text = `${cause.text} The run's ${hook.name} hook ${hookState(hook)}.`;
+  if (hook.status === "completed" || hook.status === "cancelled") return { ...cause, text };
+  const own = hook.status === "failed" ? redriveStep(hook.jobId) : `${advice`job why ${hook.jobId}`} explains the hook`;
+  if (cause.next.includes(own)) return { ...cause, text };
+  return { ...cause, text, next: [cause.next, own, leftoverAdvice(hook.jobId, hook.waitingFor?.text ?? "") ?? []].flat().join("; ") };
+}
+
+function hookState({ status, error, waitingFor }: HookView): string {
+  if (waitingFor !== undefined) return `is waiting${afterWaiting(waitingFor.text)}`;
+  if (status === "completed") return "has completed";
+  if (status === "cancelled") return "was cancelled";
+  if (status === "failed") return error === undefined ? "has failed" : `has failed: ${error}`;
+  return status === "retrying" && error !== undefined ? `will be retried after an error: ${error}` : "hasn't finished";
+}
+
+function redriveStep(jobId: string): string {
+  return `${advice`job redrive ${jobId}`} runs only the hook again`;
+}
+
+/** Nobody can create a hook again, which is the advice for other jobs that have finished. */
+function hookStep({ next }: Cause, { jobId, endedAtMs, actions }: JobView): string {
+  if (endedAtMs === undefined) return next;
+  return actions?.includes("redrive") === true ? redriveStep(jobId) : `${advice`job history ${jobId}`} shows its runs`;
+}
+
+function withRelatives(cause: Cause, job: JobView): Cause {
+  const { relatives, redriveWarning } = job;
+  const { parent, unfinishedChildren: unfinished = 0 } = relatives ?? {};
+  const isHook = parent?.role === "hook";
+  const sentences = [
+    isHook && parentText(parent),
+    cause.text,
+    parent && !isHook && parentText(parent),
+    job.endedAtMs !== undefined && unfinished > 0 && `${unfinished} of its children ${unfinished === 1 ? "is" : "are"} unfinished.`,
+    redriveWarning && `${redriveWarning}.`,
+  ];
+  return { ...cause, text: sentences.filter(Boolean).join(" "), next: isHook ? hookStep(cause, job) : cause.next };
+}
+
+/** Fits an explanation's next step to the actions that the job offers, so that it never suggests one that is refused or repeats work. */
+function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
+  if (keepsId === true) return `it keeps its ID; ${advice`job rm ${jobId}`} frees that, so it could run again`;
+  if (actions === undefined) return next;
+  const canWake = actions.includes("wake");
+  // A run that is woken while its target is unreachable is only parked again.
+  if (run?.waitingFor?.text.startsWith(TARGET_WAIT) === true) return next;
+  if (canWake && run?.status === "retrying" && blockers === undefined) return `${next}; ${advice`job wake ${jobId}`} retries it now`;
+  if (next !== runNow(jobId) || (actions.includes("trigger") && triggerRepeats === undefined)) return next;
+  if (canWake && triggerRepeats === "job") return `${advice`job wake ${jobId}`} runs it now instead`;
+  if (actions.includes("redrive")) return `${advice`job redrive ${jobId}`} runs it again`;
+  if (actions.includes("trigger")) return `${advice`job trigger ${jobId}`} adds an extra run`;
+  return `${advice`job history ${jobId}`} shows its runs${actions.includes("update") ? "" : "; to run it again, create it again"}`;
 }

@@ -1,6 +1,6 @@
 // Explains the outcome or current status of a run.
 
-import { advice } from "../../base/values.ts";
+import { advice, operand, typeable } from "../../base/values.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
@@ -10,14 +10,19 @@ import { EXPIRED } from "../../jobs/expiry.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
 import type { UpstreamView } from "../../jobs/views/chainviews.ts";
 import { limits } from "../../limits.ts";
-import { SEE_NODES, asWait, queueOf, stepFor } from "./blockers.ts";
+import { asWait, queueOf, runNow, SEE_NODES, stepFor } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { lengthText } from "./moment.ts";
-import { isSkipNote } from "../../jobs/onerun.ts";
-import { explainSkipped } from "./skips.ts";
+import { eventOf, lengthText } from "./moment.ts";
+import { isSkipNote, skipNote } from "../../jobs/onerun.ts";
 import { NODE_GONE } from "../../jobs/everynode.ts";
-import { explainWaits } from "./waits.ts";
 import { leftoverAdvice } from "../../jobs/views/leftovers.ts";
+import type { WaitingView, WaitView } from "../../jobs/views/attemptviews.ts";
+import { afterEndOf } from "../../definition/afterend.ts";
+import { isTimed } from "../../definition/spec.ts";
+import type { DueTimes } from "../../schedule/schedule.ts";
+import { scheduleInWords } from "../../schedule/words.ts";
+import { formatInstant } from "../../base/time.ts";
+import type { PastState } from "./past-state.ts";
 
 type Explanation = Pick<Cause, "code" | "text" | "next">;
 
@@ -318,3 +323,79 @@ const steps: Readonly<Record<WaitingFor["reason"], (job: Facts["job"], pod?: Exe
   adoption: () => "`pawl node ls` shows the workers; `pawl worker --kubernetes` starts one",
   upstream: ({ jobId }) => `${advice`job graph ${jobId}`} shows the chain`,
 };
+
+// Explains what a suspended workflow waits for.
+
+const SHOWN_MAX = 3;
+
+function explainWaits(id: string, run: WaitingView, time: (atMs: number) => string): { text: string; next: string } {
+  const { waits = [], waitNote, unheardTopics } = run;
+  const sentences = waits.slice(0, SHOWN_MAX).map((wait) => sentenceOf(wait, time));
+  if (waits.length > SHOWN_MAX) sentences.push("It has more waits.");
+  if (unheardTopics) sentences.push(`It has unread signals that no open wait listens for: ${unheardTopics.join(", ")}.`);
+  if (waitNote) sentences.push(`Its worker reported that ${waitNote}.`);
+  return { text: sentences.join(" "), next: [`\`pawl execution get ${id}\` shows its steps`, ...actionsOf(id, waits)].join("; ") };
+}
+
+function sentenceOf(wait: WaitView, time: (atMs: number) => string): string {
+  const { kind, name, untilMs = 0, deadlineMs, tries = 0, topics = [], jobId, error, blocked } = wait;
+  if (kind === "sleep") return `It is sleeping in ${name} until ${time(untilMs)}.`;
+  if (kind === "signal") return `It is waiting for the signal ${topics.join(" or ")} until ${time(untilMs)}.`;
+  if (blocked !== undefined) return `Its call ${name} has no child yet, and is repeated at ${time(untilMs)}: ${blocked}.`;
+  if (kind === "call" && jobId === undefined) return `It has stopped its work in ${name}, and is waiting for its descendants to end.`;
+  if (kind === "call")
+    return `It is waiting for its child ${name}${deadlineMs === undefined ? "" : `, whose deadline is ${time(deadlineMs)}`}.`;
+  const failed = tries === 0 ? "asked for a retry" : `has failed ${tries === 1 ? "once" : `${tries} times`}`;
+  return `Its step ${name} ${failed}, and is retried at ${time(untilMs)}: ${error?.replace(/\.$/, "")}.`;
+}
+
+function actionsOf(id: string, waits: readonly WaitView[]): string[] {
+  const wake = `pawl execution wake ${id}`;
+  if (waits.some(({ kind }) => kind === "retry")) return [`\`${wake}\` retries now`];
+  const [sleep, signal, call] = (["sleep", "signal", "call"] as const).map((kind) => waits.find((wait) => wait.kind === kind));
+  const named = (signal ?? call) === undefined ? "" : ` --wait ${typeable([sleep?.name ?? ""])}`;
+  return [
+    ...(signal ? [`${advice`execution signal ${id} ${signal.topics?.slice(0, 1).map(operand) ?? []}`} sends the signal`] : []),
+    ...(call?.jobId && call.blocked === undefined ? [`${advice`job why ${call.jobId}`} explains the child`] : []),
+    ...(sleep ? [`\`${wake}${named}\` ends ${sleep.name} now`] : []),
+  ];
+}
+
+// Explains runs that were skipped manually. Also explains after_end schedules, where the interval starts when the previous run ends.
+
+export function explainPlannedSkip({ job, clock, nowMs }: Facts, dueAtMs: number): Cause | undefined {
+  const { skips = [], nextRunAtMs } = job.skipping ?? {};
+  const eventMs = eventOf(job, dueAtMs);
+  const skip = skips.find(({ atMs }) => atMs === eventMs);
+  if (skip === undefined) return undefined;
+  const after = nextRunAtMs === undefined ? "" : ` Its next run is at ${clock.seenFrom(nowMs, nextRunAtMs)}.`;
+  const text = `The run at ${clock.at(dueAtMs)} will be skipped, as requested ${sentence(skipNote(skip))}${after}`;
+  const which = skip === skips[0] ? [] : ["--at", formatInstant(eventMs)];
+  return { code: "skipped", text, next: `${advice`job skip ${job.jobId} --undo ${which}`} lets it run`, dueAtMs };
+}
+
+/** `note` is the skip reason stored in the history record. */
+function explainSkipped(jobId: string, note: string): Pick<Cause, "code" | "text" | "next"> {
+  return { code: "skipped", text: `It was skipped, as requested ${sentence(note)}`, next: runNow(jobId) };
+}
+
+function sentence(text: string): string {
+  return /[.!?]$/.test(text) ? text : `${text}.`;
+}
+
+/** Returns a schedule with at most one due time. Used for after_end intervals, where only the next due time is known. */
+export function onlyAt(dueAtMs: number | undefined): DueTimes {
+  return { nextAfter: (afterMs) => (dueAtMs !== undefined && dueAtMs > afterMs ? dueAtMs : undefined) };
+}
+
+/** Explains why an after_end job isn't due at this time. Returns undefined for other schedules. */
+export function explainAfterEnd({ job, clock, nowMs }: Facts, { schedule }: PastState, fromMs: number): Cause | undefined {
+  if (!isTimed(schedule) || afterEndOf(schedule) === undefined) return undefined;
+  const { nextDueAtMs, jobId, runningCount } = job;
+  const isAhead = fromMs > nowMs;
+  const lead = !isAhead ? "It wasn't due then." : fromMs < (nextDueAtMs ?? 0) ? "It won't be due then." : "That isn't known yet.";
+  const due = nextDueAtMs === undefined ? "" : ` It is next due at ${clock.seenFrom(nowMs, nextDueAtMs)}.`;
+  const running = nextDueAtMs === undefined && runningCount > 0 ? " Its current run hasn't finished." : "";
+  const text = `${lead} It has no fixed times: it runs ${scheduleInWords(schedule)}.${due}${running}`;
+  return { code: "not_due", text, next: `${advice`job history ${jobId}`} shows when it ran` };
+}

@@ -1,7 +1,7 @@
 // Handles the long polls of HTTP workers: forwards each call to the core and waits for the reply. A call can carry output, checkpoints and
 // results. The output and checkpoints are stored before the results are forwarded, and only for the worker's own attempts.
 
-import { PawlError, assert } from "../../base/errors.ts";
+import { assert, PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
@@ -12,9 +12,8 @@ import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import type { Call } from "../registry.ts";
 import { isValidStep, validReport, type ValidReport } from "./reports.ts";
-import type { TakeBody } from "./take-schemas.ts";
-import { screenSteps } from "./take-steps.ts";
-import { callFrom, counterOf, replyFrom, replyJson, showsProgress } from "./take-wire.ts";
+import type { TakeBody, TakeReply } from "./take-schemas.ts";
+import { callFrom, counterOf, replyFrom, replyJson, showsProgress, stepFrom } from "./take-wire.ts";
 
 export type TakeParts = {
   readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;
@@ -194,4 +193,36 @@ export class TakeCalls {
 
 function unavailable(text: string): CallVerdict {
   return { kind: "refused", code: "unavailable", text };
+}
+
+// An invalid step in an HTTP worker's call fails only the run that it belongs to. Rejecting the whole call would stop the worker.
+
+type BadStep = { readonly stored: false; readonly code: string; readonly error: string };
+type ScreenedCall = { readonly body: TakeBody; complete(reply: TakeReply): TakeReply };
+
+/**
+ * Removes each invalid step from the call, along with the same attempt's later steps and result, and fails that attempt without a retry.
+ * Returns the filtered request as `body`. Pass the reply to `complete`, which adjusts it to match the worker's original request.
+ */
+export function screenSteps(sent: TakeBody): ScreenedCall {
+  const { steps = [], results = [] } = sent;
+  const failed = new Map<string, BadStep>();
+  const refusals = steps.map((step) => {
+    const { refusal } = validReport(stepFrom(step));
+    if (refusal && !failed.has(step.token)) failed.set(step.token, { stored: false, code: refusal.code, error: refusal.message });
+    return failed.get(step.token);
+  });
+  if (failed.size === 0) return { body: sent, complete: (reply) => reply };
+  const failures = Array.from(failed, ([token, { error }]) => ({ token, error, retry: false }));
+  return {
+    body: {
+      ...sent,
+      steps: steps.filter((_, at) => refusals[at] === undefined),
+      results: [...results.filter(({ token }) => !failed.has(token)), ...failures],
+    },
+    complete: (reply) => {
+      const others = [...(reply.steps ?? [])];
+      return { ...reply, confirmed: results.map(({ token }) => token), steps: refusals.flatMap((own) => own ?? others.splice(0, 1)) };
+    },
+  };
 }

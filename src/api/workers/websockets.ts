@@ -9,30 +9,94 @@ import { unescape } from "node:querystring";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer, type WebSocket } from "ws";
-import { PawlError } from "../../base/errors.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
-import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame } from "../../worker/remote/messages.ts";
+import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame, WorkerHello } from "../../worker/remote/messages.ts";
 import { OFFER_HEADER, SHELL_USER_HEADER, siftForOlder, STATE_VERSION_HEADER } from "../../worker/remote/older-workers.ts";
-import { requests, welcomeFlags } from "../../worker/remote/requests.ts";
+import { requests, welcomeFlags, type ReplyFields, type RequestFields, type RequestKind } from "../../worker/remote/requests.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
-import type { StartBatch } from "../../worker/types.ts";
+import type { ResultBatch, StartBatch } from "../../worker/types.ts";
 import type { Access } from "../access/access.ts";
 import { need } from "../access/authentication.ts";
 import type { Backend } from "../backend.ts";
 import type { Connections } from "../../net/connections.ts";
 import { FORWARDED_FOR } from "../http/proxies.ts";
 import { PREFIX } from "../registry.ts";
-import { parseHello, parseOffer } from "./hello.ts";
-import { parseTargets, serveRequest, validResults } from "./socket-requests.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
-import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION, supports } from "../../base/state-versions.ts";
 import { jsonOrText } from "../../handler/values.ts";
-import { supports } from "../../base/state-versions.ts";
+import { Type, type TProperties } from "typebox";
+import { resultOutcome } from "../../jobs/items.ts";
+import { splitWarned, warnedText } from "../../jobs/warnings.ts";
+import { unowned } from "../../definition/steps.ts";
+import { waitKinds } from "../../definition/workflows.ts";
+import { targetLimits } from "../../limits/targets.ts";
+import { isValidStep, validReport } from "./reports.ts";
+import { withChild } from "./children.ts";
+import { stoppedCalls } from "../../protocol/waits.ts";
+import type { WorkerOffer } from "../../jobs/attach.ts";
+import { NAMESPACE } from "../../definition/fields.ts";
+import { MEMBER_ID } from "../schemas.ts";
+import { validator } from "../validation.ts";
+import { OFFERED_TYPE } from "../../base/abilities.ts";
+
+// Validates what a worker says about itself when it connects, since that ends up in the Raft log.
+
+const closed = { additionalProperties: false };
+export const number = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+export const texts = (max: number, pattern?: string): ReturnType<typeof Type.Array> =>
+  Type.Array(Type.String({ minLength: 1, maxLength: 64, ...(pattern === undefined ? {} : { pattern }) }), { maxItems: max });
+
+const hello = Type.Object(
+  {
+    node: Type.String({ pattern: MEMBER_ID }),
+    cluster: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
+    birth: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }),
+    turn: Type.Integer({ minimum: 0, maximum: 2 ** 32 - 1 }),
+    newest: number,
+    slots: Type.Integer({ minimum: 1, maximum: limits.slotsMax }),
+    lostAfterMs: Type.Integer({ minimum: limits.workerLostMinMs, maximum: limits.workerLostMaxMs }),
+    tags: texts(limits.workerTagsMax + limits.podTemplatesMax),
+    offer: Type.Object(
+      {
+        types: Type.Array(Type.String({ pattern: OFFERED_TYPE }), { maxItems: limits.offeredTypesMax }),
+        namespaces: texts(limits.workerTypesMax, NAMESPACE),
+        version: Type.String({ maxLength: 64 }),
+        leavesIdle: Type.Optional(Type.Boolean()),
+        cpuMilli: number,
+        memoryMib: number,
+      },
+      { additionalProperties: false },
+    ),
+    held: Type.Array(
+      Type.Object({ sequence: Type.Integer({ minimum: 1, maximum: 2 ** 48 - 1 }), token: number }, { additionalProperties: false }),
+      { maxItems: 2 * limits.slotsMax },
+    ),
+  },
+  { additionalProperties: false },
+);
+
+const parseHello = parser<WorkerHello>(hello);
+
+function parser<T>(schema: Parameters<typeof validator>[0]): (value: unknown) => T {
+  let checkValue: ReturnType<typeof validator> | undefined;
+  return (value) => {
+    const checked = (checkValue ??= validator(schema, true))(value);
+    if ("error" in checked) throw checked.error;
+    return checked.value as T;
+  };
+}
+
+export const name = Type.String({ pattern: "^[ -~]+$", maxLength: limits.podNameMaxChars });
+
+const parseOffer = parser<Pick<WorkerOffer, "pool" | "withdrawn">>(
+  Type.Object({ pool: Type.Optional(name), withdrawn: Type.Optional(texts(limits.workerTypesMax)) }, closed),
+);
 
 export const WORKERS_PATH = `${PREFIX}/workers/connect`;
 const TOO_OLD = `this worker is older than ${OLDEST_SERVED_RELEASE}, which the cluster no longer works with; upgrade Pawl on the worker`;
@@ -304,4 +368,113 @@ export class WorkerSockets {
     for (const { socket } of this.lines.values()) socket.close(code.leaving, "this node is stopping");
     this.looking?.cancel();
   }
+}
+
+// Decodes and serves what a remote worker sends about its attempts (worker/remote/requests.ts).
+
+/** The token of the worker's attempt at an execution, given by its id or sequence number. It may report on no other attempt. */
+type TokenOf = (execution: string | number) => number | undefined;
+/** Throws at once if the request is malformed. `by` is the number of the worker's token. */
+type Serve<Kind extends RequestKind, Request> = (
+  request: Request,
+  door: WorkerDoor,
+  tokenOf: TokenOf,
+  by: number,
+) => Promise<ReplyFields<Kind>> | void;
+
+const text = Type.String();
+const value = { executionId: text, token: number, text };
+const warning = Type.Optional(Type.String({ maxLength: limits.errorTextMaxBytes }));
+const [count, time] = [Type.Optional(number), Type.Optional(Type.Number())];
+const wait = {
+  forMs: time,
+  untilMs: time,
+  tries: count,
+  isUnknown: Type.Optional(Type.Boolean()),
+  topics: Type.Optional(Type.Array(text)),
+  stops: stoppedCalls,
+};
+const sync = { seen: count, timeoutMs: count, stopsOnFailure: Type.Optional(Type.Boolean()) };
+const kind = Type.Enum(["step", "failure", "fault", "stray", ...waitKinds]);
+const step = Type.Object({ name: text, kind, value: text, durationMs: number, warning, after: count, ...wait }, closed);
+const stepWrite = Type.Object({ sequence: number, token: number, step: Type.Optional(step), ...sync }, closed);
+const inProgress = Type.Object({ name: text, startedAtMs: Type.Integer({ minimum: 0, maximum: Date.UTC(9999, 0) }) }, closed);
+const stepReport = { executionId: text, token: number, step: Type.Union([inProgress, Type.Null()]) };
+const pod = Type.Optional(Type.Object({ namespace: name, name, uid: name }, closed));
+const waiting = Type.String({ maxLength: limits.errorTextMaxBytes });
+const podWrite = Type.Object({ sequence: number, token: number, adoptions: number, serial: number, pod, waiting }, closed);
+
+const target = Type.String({ maxLength: targetLimits.nameMaxChars });
+/** This report is about the worker rather than an attempt, so it goes to the worker's session. */
+const parseTargets = parser<RequestFields<"targets">>(Type.Object({ targets: Type.Array(target, { maxItems: targetLimits.targetsMax }) }));
+
+export const serveRequest: { readonly [Kind in Exclude<RequestKind, "targets">]: Serve<Kind, unknown> } = {
+  save: serving<"save">({ ...value, serial: Type.Optional(number) }, ({ executionId, token, serial, ...sent }, door, tokenOf) =>
+    confirmed(tokenOf(executionId) === token, () => {
+      const { checkpoint } = validReport({ checkpoint: jsonOrText(sent.text) });
+      if (checkpoint === undefined) throw new PawlError("too_large", `checkpoint: expected 1 to ${limits.progressMaxBytes} bytes`);
+      return door.save(executionId, token, { text: checkpoint, serial: serial && serial >>> 0 });
+    }),
+  ),
+  currentStep: serving<"currentStep">(stepReport, ({ executionId, token, step: current }, door, tokenOf) => {
+    if (isValidStep(current) && tokenOf(executionId) === token) door.progress({ executionId, token, step: current });
+  }),
+  progress: serving<"progress">(value, ({ executionId, token, ...sent }, door, tokenOf) => {
+    const { progress } = validReport({ progress: jsonOrText(sent.text) });
+    if (progress !== undefined && tokenOf(executionId) === token) door.progress({ executionId, token, text: progress });
+  }),
+  steps: serving<"steps">({ writes: Type.Array(stepWrite, { maxItems: limits.takeBatchMax }) }, ({ writes }, door, tokenOf, by) => {
+    // Pawl's own workers fail a run themselves instead of sending a bad step.
+    for (const { refusal } of writes.map(validReport)) if (refusal !== undefined) throw refusal;
+    const odd = writes.find(({ step: own }) => (own?.kind === "sleep" || own?.kind === "signal") && own.value !== "");
+    if (odd !== undefined) throw new PawlError("invalid", `a wait of the kind ${odd.step?.kind} has no value`);
+    if (Buffer.byteLength(JSON.stringify(writes)) > limits.bodyMaxBytes) {
+      throw new PawlError("too_large", `writes: a batch of steps can have up to ${limits.bodyMaxBytes} bytes`);
+    }
+    const own = writes.map((write) => (tokenOf(write.sequence) === write.token ? withChild(write, by) : unowned(write)));
+    return door.storeSteps(own).then(
+      (refused) => ({ refused }),
+      () => ({}),
+    );
+  }),
+  pod: serving<"pod">({ write: podWrite }, ({ write }, door, tokenOf) =>
+    confirmed(tokenOf(write.sequence) === write.token, () => door.writePod(write)),
+  ),
+  tokens: serving<"tokens">({ tokens: texts(limits.endedTokensMax) }, async ({ tokens }, door) => ({
+    found: await door.endedTokens(tokens),
+  })),
+  investigate: serving<"investigate">({ executionId: text, withinMs: Type.Number() }, async ({ executionId, withinMs }, door, tokenOf) => {
+    if (tokenOf(executionId) === undefined) return {};
+    return { findings: await door.investigate(executionId, Math.max(0, Math.min(withinMs, limits.alertFetchMs))) };
+  }),
+};
+
+function serving<Kind extends RequestKind>(fields: TProperties, serve: Serve<Kind, RequestFields<Kind>>): Serve<Kind, unknown> {
+  const parse = parser<RequestFields<Kind>>(Type.Object({ id: Type.Optional(number), ...fields }));
+  return (frame, door, tokenOf, by) => serve(parse(frame), door, tokenOf, by);
+}
+
+async function confirmed(isOwn: boolean, write: () => Promise<unknown>): Promise<ReplyFields<"save">> {
+  try {
+    if (!isOwn) throw new PawlError("stale_token", "this attempt is not the newest");
+    await write();
+    return {};
+  } catch (error) {
+    return { error: { code: error instanceof PawlError ? error.code : "io", message: messageOf(error) } };
+  }
+}
+
+/** Most results have no text, and stay in their columns. The state machine reads and checks the text of a snooze. */
+export function validResults(batch: ResultBatch): ResultBatch {
+  const { completed, warned, snoozed } = resultOutcome;
+  const { outcomes } = batch;
+  const valid = batch.texts?.map((sent, i) => {
+    if (!sent || outcomes[i] === snoozed) return sent;
+    if (outcomes[i] !== completed && outcomes[i] !== warned) return validReport({ error: sent }).error;
+    const parts = outcomes[i] === warned ? splitWarned(sent) : { result: sent };
+    // Masking a secret can take a result past its limit, and a member keeps such a result too.
+    const { result = parts.result, warning } = validReport({ ...parts, result: jsonOrText(parts.result) });
+    return warning === undefined ? result : warnedText(warning, result);
+  });
+  return { ...batch, texts: valid };
 }

@@ -1,11 +1,11 @@
 // Parses the files for `pawl apply` into entries. A read error stops the command, because a missing entry would look like a deletion.
 
-import { statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { readdirSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { readNamedFile, readNamedText } from "../../base/named-file.ts";
 import { isObject } from "../../base/values.ts";
 import { parseText } from "../../api/json.ts";
-import { PawlError } from "../../base/errors.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
 import { textOfFile } from "../../base/textfile.ts";
 import type { ApplyItem, Client } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
@@ -13,11 +13,9 @@ import type { Context } from "../context.ts";
 import { RefusedFile, type ImportedFile } from "../import/imported-jobs.ts";
 import { listIn, recordIn, textIn, type Fields } from "../import/unknown-values.ts";
 import { matchedWithCluster } from "../import/match-ids.ts";
-import { readOptionsOf, zoneNotes } from "../import/options.ts";
-import { unguardedIn } from "../import/safeguards.ts";
+import { readOptionsOf, unguardedIn, zoneNotes } from "../import/options.ts";
 import type { ListedSource } from "../import/source.ts";
 import { hasReadingFlags, type ReadingFlags } from "../flags/import-options.ts";
-import { readOrThrow, filesIn } from "./folder.ts";
 import { plainEntries, type YamlObstacle } from "./fast-yaml.ts";
 
 export type FileEntry = Pick<ApplyItem, "kind" | "name"> & {
@@ -247,4 +245,55 @@ function textUpTo(file: string, maxBytes: number): string | undefined {
 function hasOnlyComments(file: string, text: string): boolean {
   if (!/\S/.test(text)) throw new PawlError("config", `${file} is empty; delete it, or add a comment to it`);
   return !/\.(?:json|ndjson|jsonl)$/i.test(file) && !/^[ \t]*(?!#|---[ \t]*$)\S/m.test(text);
+}
+
+// Finds the files that `pawl apply` reads in a folder. It also reports the files that it skips, because any jobs in them will appear to
+// have been deleted.
+
+type FoundFiles = { readonly files: readonly string[]; readonly skipped: readonly string[] };
+
+const SUPPORTED = /\.(?:ya?ml|json|ndjson|jsonl|cron|crontab|timer|ini)$|^(?:ana)?crontab$/i;
+/** These files are skipped silently. They are either documentation or are read only when another file refers to them. */
+const EXPECTED = /\.(?:md|ics|service)$|^(?:README|LICENSE)/i;
+
+function filesIn(path: string): FoundFiles {
+  if (path === "-" || !readOrThrow(path, () => statSync(path)).isDirectory()) return { files: [path], skipped: [] };
+  const files: string[] = [];
+  const skipped: string[] = [];
+  const seen = new Set<string>();
+  const folders = [path];
+  for (const folder of folders) {
+    // Guard against symlink cycles.
+    const real = readOrThrow(folder, () => realpathSync(folder));
+    if (seen.has(real)) continue;
+    seen.add(real);
+    for (const name of readOrThrow(folder, () => readdirSync(folder))
+      .filter((each) => !each.startsWith("."))
+      .sort()) {
+      const file = join(folder, name);
+      const found = readOrThrow(file, () => statSync(file));
+      if (found.isDirectory()) folders.push(file);
+      else if (found.isFile() && isSupported(file)) files.push(file);
+      else if (!EXPECTED.test(name)) skipped.push(file);
+    }
+    if (files.length + skipped.length + folders.length > limits.applyFilesMax) {
+      throw new PawlError("config", `${path} has more than ${limits.applyFilesMax} files; put several jobs in each file`);
+    }
+  }
+  return { files, skipped };
+}
+
+/** Skips files in cron.d with a dot or tilde in the name, as cron does. Editors and package managers leave such files behind. */
+function isSupported(file: string): boolean {
+  const name = basename(file);
+  return SUPPORTED.test(name) || (basename(dirname(file)) === "cron.d" && /^[\w-]+$/.test(name) && !EXPECTED.test(name));
+}
+
+function readOrThrow<T>(path: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    const why = /^[A-Z]+: ([^,]+)/.exec(messageOf(error))?.[1] ?? messageOf(error);
+    throw new PawlError("config", `${path} can't be read: ${why}`, { cause: error });
+  }
 }

@@ -1,24 +1,37 @@
 // Runs `pawl apply`. If the cluster reports that the plan is out of date, it replans and asks for confirmation again.
 
-import { basename, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { PawlError } from "../../base/errors.ts";
-import type { ApplyCommit, Client } from "../../client/index.ts";
+import type { ApplyCommit, ApplyStepItem, Client } from "../../client/index.ts";
 import { QUEUE_NAME } from "../../definition/fields.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { promptVisible } from "../auth/password-prompt.ts";
 import { refusalText } from "../format/error-messages.ts";
-import { plain } from "../output.ts";
+import { plain, type Io } from "../output.ts";
 import { progress } from "../progress.ts";
-import { executePlan } from "./execute.ts";
-import { headCommit, commitDetails, gitIn, isUnrelated, compareCommits, type CommitOrder, type RunGit } from "./git-commit.ts";
 import { readFiles } from "./entries.ts";
 import { CRONTAB_ID } from "../import/derive-ids.ts";
 import { bothWouldRun, isActive } from "../import/vanished-lines.ts";
-import { createdJobs, entryProblems, makePlan, problemOf, type PlanInput, type FullPlan } from "./plan.ts";
+import {
+  createdJobs,
+  entryProblems,
+  makePlan,
+  problemOf,
+  upstreamsInFiles,
+  waitsForDependents,
+  type FullPlan,
+  type PlanInput,
+} from "./plan.ts";
 import type { ReadingFlags } from "../flags/import-options.ts";
 import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJson, showPlan } from "./print-plan.ts";
+import { spawnSync } from "node:child_process";
+import { realpathSync, statSync } from "node:fs";
+import { formatInstant } from "../../base/time.ts";
+import { sourceDigest } from "../../jobs/managed.ts";
+import type { ItemError } from "../../protocol/apply.ts";
+import { batchesOf, requestItem, sendInBatches, wavesOf, type PlanEntry } from "./requests.ts";
 
 export type ApplyFlags = GlobalOptions &
   ReadingFlags & {
@@ -248,4 +261,161 @@ class ApplyRun {
     const problems = final.map(({ item, error }) => problemOf(item, refusalText(error)));
     throw refusal(first.error.code, problems, this.soFar, this.flags, context);
   }
+}
+
+// Compares the files' git commit with the last commit that was applied. If there is no commit to compare, whichever apply started later is
+// considered newer.
+
+export type CommitOrder = "older" | "same" | "newer" | "unknown";
+
+/** Runs git with these arguments. Returns its output, or undefined if it failed. */
+export type RunGit = (...args: readonly string[]) => string | undefined;
+
+export function gitIn(path: string, env: Io["env"]): RunGit {
+  if (path === "-") return () => undefined;
+  const cwd = statSync(path).isDirectory() ? path : dirname(path);
+  return (...args) => {
+    const { status, stdout } = spawnSync("git", args, { cwd, env, encoding: "utf8", timeout: limits.applyGitMs });
+    return status === 0 ? stdout : undefined;
+  };
+}
+
+export function headCommit(git: RunGit): ApplyCommit | undefined {
+  const [, seconds, id] = /^(\d{1,11}) ([0-9a-f]{40,64})\n$/.exec(git("rev-list", "-1", "--timestamp", "HEAD", "--") ?? "") ?? [];
+  return id === undefined ? undefined : { id, committed_at: formatInstant(1_000 * Number(seconds)) };
+}
+
+/** Checks `path` for uncommitted changes. Also hashes the origin's host and path, leaving out any password in the URL. */
+export function commitDetails(git: RunGit, path: string): Pick<ApplyCommit, "dirty" | "repository"> {
+  const dirty = (git("status", "--porcelain", "--", realpathSync(path)) ?? "") !== "";
+  const origin = git("config", "--get", "remote.origin.url")?.trim().toLowerCase();
+  const place = origin
+    ?.replace(/^[a-z+]+:\/\//, "")
+    .replace(/^[^/]*@/, "")
+    .replace(/:(?:\d+\/)?/, "/")
+    .replace(/(?:\.git)?\/*$/, "");
+  return { ...(dirty && { dirty }), ...(place !== undefined && { repository: sourceDigest(place) }) };
+}
+
+/** Whether the applied commit came from a different repository. If this clone contains the commit, it counts as the same repository. */
+export function isUnrelated(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): boolean {
+  if (own === undefined || applied === undefined || applied === null) return false;
+  if (git("cat-file", "-e", `${applied.id}^{commit}`) !== undefined) return false;
+  if (own.repository !== undefined && applied.repository !== undefined) return own.repository !== applied.repository;
+  return git("rev-parse", "--is-shallow-repository")?.trim() === "false";
+}
+
+/** Orders by ancestry if possible. In a shallow or outdated clone, falls back on commit times. */
+export function compareCommits(own: ApplyCommit | undefined, applied: ApplyCommit | null | undefined, git: RunGit): CommitOrder {
+  if (own === undefined || applied === undefined || applied === null) return "unknown";
+  if (own.id === applied.id) return "same";
+  const precedes = (a: string, b: string): boolean => git("merge-base", "--is-ancestor", "--", a, b) !== undefined;
+  if (precedes(applied.id, own.id)) return "newer";
+  if (precedes(own.id, applied.id)) return "older";
+  const aheadMs = Date.parse(own.committed_at) - Date.parse(applied.committed_at);
+  return aheadMs === 0 ? "unknown" : aheadMs > 0 ? "newer" : "older";
+}
+
+// Executes a plan in waves. A wave is a group of steps that don't depend on each other. No progress is saved locally: after an
+// interruption, the next plan finds the remaining work.
+// A long chain has a wave for each link, so small waves share a request. A member nearly always keeps a request's order, and the cluster
+// refuses a step that comes too early. Whatever was refused is then sent again, wave by wave.
+
+export type FailedStep = { readonly item: PlanEntry; readonly error: ItemError };
+type Wave = readonly PlanEntry[];
+/** Waves that can share a request. */
+type Stage = { readonly waves: readonly Wave[]; readonly stepOf: (item: PlanEntry) => ApplyStepItem };
+
+/** Creates settings first and deletes them last. Deletes old jobs before creating new ones, so a renamed job never runs twice. */
+function stagesOf({ wanted, left, atomic }: FullPlan, prunes: boolean): Stage[] {
+  const isJob = ({ kind }: PlanEntry): boolean => kind === "job";
+  const pruned = prunes ? left : [];
+  const replaced = wanted.filter((item) => item.plan.action === "replace" && !atomic.has(item));
+  const changed = wanted.filter((item) => isJob(item) && ["update", "adopt", "record"].includes(item.plan.action));
+  const asPlanned: Stage["stepOf"] = (item) => {
+    return { ...requestItem(item, item.plan.action === "replace"), fingerprint: item.plan.fingerprint };
+  };
+  const asNew: Stage["stepOf"] = (item) =>
+    atomic.has(item) ? { ...asPlanned(item), atomic: true } : { ...requestItem(item, false), fingerprint: "" };
+  const deletions = wavesOf([...replaced, ...pruned.filter(isJob)], ({ plan }) => plan.after ?? []).waves.toReversed();
+  const creations = wavesOf(createdJobs(wanted), upstreamsInFiles).waves;
+  return [
+    ...[
+      [wanted.filter((item) => !isJob(item))],
+      [changed.filter((item) => !waitsForDependents(item))],
+      ...joined(deletions, atomic),
+      [changed.filter(waitsForDependents)],
+    ].map((waves) => ({ waves, stepOf: asPlanned })),
+    ...joined(creations, atomic).map((waves) => ({ waves, stepOf: asNew })),
+    { waves: [pruned.filter((item) => !isJob(item))], stepOf: asPlanned },
+  ];
+}
+
+/** Nothing follows a job that is replaced in one step, because a dependent that came too early would find the old one. */
+function joined(waves: readonly Wave[], atomic: ReadonlySet<PlanEntry>): Wave[][] {
+  const groups: Wave[][] = [];
+  let room = 0;
+  for (const wave of waves) {
+    if (wave.length > room) {
+      groups.push([]);
+      room = limits.applyRequestItemsMax;
+    }
+    groups.at(-1)?.push(wave);
+    room = wave.some((item) => atomic.has(item)) ? 0 : room - wave.length;
+  }
+  return groups;
+}
+
+const fatalCodes: readonly string[] = ["superseded", "unauthorized", "no_quorum", "unavailable", "timeout", "disk_full"];
+
+export type StepWatch = {
+  advanced(steps: number): void;
+  /** Jobs whose replacement is unfinished: the old job may have been deleted, and the new job isn't confirmed yet. */
+  readonly missing: Set<string>;
+};
+
+/** Returns the steps that failed. After a failure, the only steps that still run are those that finish replacing a job. */
+export async function executePlan(
+  { apply }: Client,
+  order: PlanInput,
+  plan: FullPlan,
+  applyId: number,
+  { advanced, missing }: StepWatch,
+): Promise<FailedStep[]> {
+  const failed: FailedStep[] = [];
+  let [steps, isAborted] = [0, false];
+  const send = async (part: Wave, stepOf: Stage["stepOf"]): Promise<FailedStep[]> => {
+    if (isAborted) return [];
+    const sent = part.map(stepOf);
+    const isDeletion = ({ replace, atomic }: ApplyStepItem): boolean => replace === true && atomic !== true;
+    for (const step of sent) if (isDeletion(step)) missing.add(step.name);
+    const errors = new Map((await apply.steps(order.name, applyId, sent, order.adopts)).map(({ at, error }) => [at, error]));
+    const refused: FailedStep[] = [];
+    for (const [at, step] of sent.entries()) {
+      const error = errors.get(at);
+      const exists = isDeletion(step) ? error !== undefined && error.outcome !== "unknown" : error === undefined;
+      if (exists && step.kind === "job") missing.delete(step.name);
+      if (error === undefined) continue;
+      refused.push({ item: part[at] as PlanEntry, error });
+      isAborted ||= fatalCodes.includes(error.code);
+    }
+    advanced((steps += part.length - refused.length));
+    return refused;
+  };
+  for (const { waves, stepOf } of stagesOf(plan, order.prunes)) {
+    const left = new Set(waves.flat());
+    for (const part of waves.length > 1 && failed.length === 0 ? batchesOf(waves.flat()) : []) {
+      const refused = await send(part, stepOf);
+      for (const item of part) left.delete(item);
+      for (const { item } of refused) left.add(item);
+      failed.push(...refused.filter(({ error }) => fatalCodes.includes(error.code)));
+      if (refused.length > 0) break;
+    }
+    const isRepair = (item: PlanEntry): boolean => item.kind === "job" && missing.has(item.name) && stepOf(item).replace !== true;
+    for (const wave of waves) {
+      const items = wave.filter((item) => left.has(item) && (failed.length === 0 || isRepair(item)));
+      await sendInBatches(items, async (part) => void failed.push(...(await send(part, stepOf))));
+    }
+  }
+  return failed;
 }

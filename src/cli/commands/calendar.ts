@@ -10,7 +10,7 @@ import { weekdayNames } from "../../schedule/holidays.ts";
 import { zoneOf } from "../../schedule/zone.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { collect } from "../flags/job-fields.ts";
-import type { EventChoice } from "../import/icalendar/choice.ts";
+import type { EventChoice } from "../import/icalendar/icalendar.ts";
 import { readWholeText } from "../import/source.ts";
 import { counted, plain } from "../output.ts";
 import { calendarTable, holidayTable } from "../views.ts";

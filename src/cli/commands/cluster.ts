@@ -2,10 +2,9 @@
 
 import type { Command } from "commander";
 import type { Context, GlobalOptions } from "../context.ts";
-import { addStatus } from "./cluster-status.ts";
+import { addGrow, addStatus } from "./cluster-status.ts";
 import { addCerts } from "./certs.ts";
 import { addDeploy } from "./cluster-deploy.ts";
-import { addGrow } from "./grow.ts";
 import { addInit } from "./cluster-init.ts";
 import { addMembers } from "./members.ts";
 import { addPause } from "./cluster-pause.ts";

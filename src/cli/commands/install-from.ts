@@ -7,10 +7,9 @@ import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { hasSameIds } from "../install/file-changes.ts";
 import { NOT_JOINED, currentMembers, waitForJoin, listedServers, findWitness, type JoinStatus } from "../install/join-check.ts";
-import { places } from "../install/service.ts";
+import { managers, places, type ManagerKind } from "../install/service.ts";
 import { formFor, planCertificates, planFrom, readFolder, type FolderPlan, type MachineFolder } from "../install/from-folder.ts";
 import type { Machine } from "../install/machine.ts";
-import { managers, type ManagerKind } from "../install/service-managers.ts";
 import type { Kind } from "../install/plan.ts";
 
 type Options = GlobalOptions & { readonly from: string; readonly print?: boolean; readonly certificates?: boolean };

@@ -6,8 +6,7 @@ import type { Context, GlobalOptions } from "../context.ts";
 import type { Machine } from "../install/machine.ts";
 import { findLogin } from "../auth/login-file.ts";
 import { dashboardText } from "../monitoring/grafana.ts";
-import { rulesText } from "../monitoring/rules.ts";
-import { exampleCluster, prometheusFiles, scrapeText, type ScrapedCluster } from "../monitoring/scrape.ts";
+import { exampleCluster, prometheusFiles, rulesText, scrapeText, type ScrapedCluster } from "../monitoring/rules.ts";
 import { allNearby } from "../connect/local-clusters.ts";
 
 type Options = GlobalOptions & { readonly print?: boolean; readonly from?: string };

@@ -6,12 +6,22 @@ import { PawlError } from "../../base/errors.ts";
 import { version } from "../../base/version.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { promptVisible } from "../auth/password-prompt.ts";
-import { places } from "../install/service.ts";
+import { managers, places } from "../install/service.ts";
 import { checkManifestOptions, type ManifestOptions } from "../install/kubernetes.ts";
 import { Machine } from "../install/machine.ts";
-import { serviceFileFor, requireManager, kinds, nodeSetupOf, planInstall, type Kind, type Plan } from "../install/plan.ts";
-import { planUninstall } from "../install/uninstall.ts";
+import {
+  commandStep,
+  kinds,
+  nodeSetupOf,
+  planInstall,
+  requireManager,
+  serviceFileFor,
+  type InstallStep,
+  type Kind,
+  type Plan,
+} from "../install/plan.ts";
 import { installFrom } from "./install-from.ts";
+import { limits } from "../../limits.ts";
 
 export type InstallOptions = GlobalOptions & ManifestOptions & { readonly for?: string; readonly print?: boolean; readonly yes?: boolean };
 type FolderOptions = { readonly from?: string; readonly certificates?: boolean; readonly describe?: boolean };
@@ -121,4 +131,27 @@ async function confirmPlan(
 function nextSteps({ form, steps, needsRoot }: Plan): readonly string[] {
   const isNew = needsRoot && steps.some(({ what }) => what.includes(places.settings));
   return isNew ? [...form.next, "pawl cluster status"] : form.next;
+}
+
+// Plans what `pawl uninstall` removes. The account that runs shell jobs is always kept, because its files hold job results.
+
+const PAWL_PATHS = ["/etc/pawl", places.data, places.workerState, "/var/log/pawl", `${places.unit}.d`, "/etc/conf.d/pawl"];
+
+/** `purge` also removes the settings, keys, data, executable and the node's user account. `kept` lists the paths that remain. */
+export function planUninstall(
+  machine: Machine,
+  purge: boolean,
+): { readonly steps: readonly InstallStep[]; readonly kept: readonly string[] } {
+  const deletion = (path: string): InstallStep => ({ what: `delete ${path}`, run: () => machine.remove(path) });
+  const commands = (all: readonly (readonly string[])[]): InstallStep[] =>
+    all.map((argv) => commandStep(machine, argv, limits.workerGraceMaxMs));
+  const installed = Object.values(managers).filter(({ file }) => machine.has(file));
+  const service = installed.flatMap(({ file, disable, forget }) => [...commands(disable), deletion(file), ...commands(forget)]);
+  const files = [...PAWL_PATHS.filter((path) => machine.has(path)), ...(machine.hasFile(places.program) ? [places.program] : [])];
+  const jobFiles = machine.has(places.jobsHome) ? [places.jobsHome] : [];
+  if (!purge) return { steps: service, kept: [...files, ...jobFiles] };
+  const user = machine.hasUser(places.user) ? [[machine.has("/usr/sbin/userdel") ? "userdel" : "deluser", places.user]] : [];
+  // Keep symlink targets, which may contain files that aren't Pawl's.
+  const linked = files.flatMap((path) => machine.targetOf(path) ?? []);
+  return { steps: [...service, ...commands(user), ...files.map(deletion)], kept: [...linked, ...jobFiles] };
 }

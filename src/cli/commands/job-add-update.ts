@@ -4,21 +4,25 @@
 
 import { Option, type Command } from "commander";
 import { tooLargeError } from "../../base/named-file.ts";
-import { advice, isObject, operand, typeable } from "../../base/values.ts";
+import { advice, isObject, operand, orElse, typeable } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, Job, JobUpdate, NewJob, Upserted } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
-import { withLocalFiles } from "../dev/local-files.ts";
 import { plain } from "../output.ts";
 import { collect, fieldOptions } from "../flags/job-fields.ts";
 import { hasTime, jobBody, needsJob, newJobBody, typedJob, type BodyInputs, type JobFlags, type Typed } from "../jobbody.ts";
-import { parseJobCommand, parseJobName } from "../parser/positionals.ts";
 import { ownTimesNote } from "../flags/placement.ts";
-import { blockersOf, showDone, tellBlockers, warnIfEveryNode, printNextRun, tellPlaces, printSchedule, whyNow } from "../format/results.ts";
+import { blockersOf, printNextRun, printSchedule, showDone, tellBlockers, tellPlaces, warnIfEveryNode, whyNow } from "../format/results.ts";
 import { ifExistsModes } from "../../jobs/bulk.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";
 import { dropSignalsFlag, keepSignalsFlag } from "../flags/restart.ts";
+import { crontabLine } from "../parser/unquoted-cron.ts";
+import { statSync } from "node:fs";
+import { isAbsolute } from "node:path";
+import { findConnection } from "../connection.ts";
+import { recordOf } from "../flags/payload.ts";
+import { connectedDev } from "../dev/attached.ts";
 
 type IfExists = (typeof ifExistsModes)[number];
 type Flags = GlobalOptions &
@@ -220,4 +224,77 @@ function withBody(command: Command, isNewJob: boolean): Command {
     .option("--stdin <text>", "the command's standard input, or @file");
   for (const option of fieldOptions(isNewJob)) command.addOption(option);
   return command;
+}
+
+// Extracts a job's name and command from positional arguments. If the user made a mistake, suggests a corrected command line.
+
+/** Returns the command after `--`. Words before `--` could be a misspelled option, so they are rejected with a suggested fix. */
+function parseJobCommand(words: readonly string[], argv: readonly string[]): readonly string[] {
+  const dashes = argv.indexOf("--");
+  const [line, trailing] = dashes < 0 ? [argv, []] : [argv.slice(0, dashes), argv.slice(dashes + 1)];
+  const early = words.slice(0, Math.max(0, words.length - trailing.length));
+  if (early.length === 0) return words;
+  const options = early.reduceRight((rest, word) => rest.toSpliced(rest.lastIndexOf(word), 1), [...line]);
+  const cron = crontabLine(early);
+  if (cron !== undefined) {
+    const command = [...cron.command, ...trailing];
+    const suggestion = [...options, "--cron", cron.expression, ...(command.length === 0 ? [] : ["--", ...command])];
+    throw usageError("put the schedule in quotes after --cron, and the command after --", suggestion);
+  }
+  const quoted = early.map((word) => JSON.stringify(word)).join(" ");
+  const url = early.find((word) => /^https?:\/\//i.test(word));
+  if (url === undefined) {
+    const name = early.length > 1 ? leadingName(argv) : undefined;
+    const suggestion = name === undefined ? ["--", ...words] : ["--id", name, "--", ...words.slice(1)];
+    throw usageError(`${quoted}: the command goes after --`, [...options, ...suggestion]);
+  }
+  const id = line.includes("add") ? early.find((word) => word !== url) : undefined;
+  const suggestion = [...options, ...(id === undefined ? [] : ["--id", id]), "--url", url];
+  throw usageError(`${quoted}: give the URL with --url`, suggestion);
+}
+
+/** Returns NAME from `pawl job add NAME ...`. The word counts as a name only if a flag or `--` supplies the work to run. */
+function parseJobName(words: readonly string[], argv: readonly string[], hasWork: boolean): string | undefined {
+  const trailing = argv.includes("--") ? argv.length - argv.indexOf("--") - 1 : 0;
+  return words.length === trailing + 1 && (hasWork || trailing > 0) ? leadingName(argv) : undefined;
+}
+
+/** The first word is the job's name only if an option follows it. In `pawl job add echo -- rm x`, "echo" isn't a name. */
+function leadingName(argv: readonly string[]): string | undefined {
+  let at = 2;
+  // Skip global options, which end up after `job add` even if they were typed before it.
+  while (/^--(?:json|server|token-file|ca-file|namespace)\b/.test(argv[at] ?? "")) at += /^--json|=/.test(argv[at] ?? "") ? 1 : 2;
+  const [name = "", next = ""] = argv.slice(at);
+  return argv[1] === "add" && /^\w[\w.:-]*$/.test(name) && /^--./.test(next) ? name : undefined;
+}
+
+function usageError(why: string, suggestion: readonly string[]): PawlError {
+  return new PawlError("invalid", `${why}: ${typeable(["pawl", ...suggestion])}`);
+}
+
+// Handles job commands with relative paths like `./hello.sh`, which a node may not find. Normally the CLI prints a warning. With `pawl
+// dev`, the CLI makes the job run in the current folder instead.
+
+/** `words` is the command that was typed after `--`. The caller should print the returned `note` once the job is accepted. */
+function withLocalFiles(
+  job: NewJob,
+  words: readonly string[],
+  options: GlobalOptions,
+  { io: { env } }: Context,
+): { readonly job: NewJob; readonly note?: string } {
+  const payload = recordOf(job.payload);
+  const file = job.job_type === "shell" && !("cwd" in payload) ? words.find(isLocalFile) : undefined;
+  if (file === undefined) return { job };
+  if (connectedDev(findConnection(options, env), env) === undefined) {
+    return { job, note: `warning: the command won't run in this folder, so it may not find ${plain(file)}; use an absolute path` };
+  }
+  const cwd = process.cwd();
+  const note = `it runs in ${plain(cwd)}, where ${plain(file)} is; on a real cluster, use an absolute path`;
+  return { job: { ...job, payload: { ...payload, cwd } }, note };
+}
+
+/** Whether the word is a relative path to a local file. A bare program name doesn't count, since it is looked up in PATH. */
+function isLocalFile(word: string, at: number): boolean {
+  if (isAbsolute(word) || (at === 0 && !word.includes("/"))) return false;
+  return orElse(() => statSync(word).isFile(), false);
 }

@@ -10,8 +10,15 @@ import type { Context } from "../context.ts";
 import { onStopSignal } from "../daemon/stop-signals.ts";
 import { configOf } from "../directory.ts";
 import { exitCodes } from "../exitcodes.ts";
-import { membersToml, writeCertificate, type MemberPod } from "../kubernetes/member-files.ts";
-import { leaveIfScaledDown, listedMembers, prepareVolume, type PodContext } from "../kubernetes/membership.ts";
+import {
+  leaveIfScaledDown,
+  listedMembers,
+  membersToml,
+  prepareVolume,
+  writeCertificate,
+  type MemberPod,
+  type PodContext,
+} from "../kubernetes/membership.ts";
 import { openRelease, persist, serversOf } from "../kubernetes/release.ts";
 import { setUp } from "../kubernetes/setup.ts";
 

@@ -28,7 +28,7 @@ import {
 import { advice, typeable } from "../../base/values.ts";
 import { deletionText } from "../../descriptions/consequences.ts";
 import { tell, tellsConsequences } from "../format/consequences.ts";
-import { howToHold } from "../format/queue-hints.ts";
+import { howToHold } from "../format/key-hints.ts";
 
 export type BulkFlags = GlobalOptions &
   SelectionFlags & {

@@ -10,7 +10,7 @@ import { isoOfTyped } from "../durations.ts";
 import { numberOf } from "../flags/job-fields.ts";
 import { queueTable } from "../views.ts";
 import { showDone, showOne } from "../format/results.ts";
-import { howToHold } from "../format/queue-hints.ts";
+import { howToHold } from "../format/key-hints.ts";
 
 type ChangeOptions = GlobalOptions & { readonly asOwner?: boolean };
 type SetOptions = ChangeOptions & {

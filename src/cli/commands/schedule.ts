@@ -4,9 +4,7 @@
 
 import { Option } from "commander";
 import type { Command } from "commander";
-import { checkEventsAhead } from "../../api/job-input/before.ts";
-import { withoutPhrase } from "../../api/job-input/phrases.ts";
-import { scheduleSpecOf } from "../../api/job-input/schedule.ts";
+import { checkEventsAhead, scheduleSpecOf, withoutPhrase } from "../../api/job-input/schedule.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { Schedule } from "../../client/index.ts";

@@ -10,7 +10,7 @@ import { promptVisible } from "../auth/password-prompt.ts";
 import { places } from "../install/service.ts";
 import type { Io } from "../output.ts";
 import type { DeployFacts, Goal } from "./facts.ts";
-import { forecast } from "./forecast.ts";
+import { forecast } from "./planner.ts";
 
 const CLUSTER_ID_FILE = "cluster-id";
 

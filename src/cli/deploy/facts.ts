@@ -1,7 +1,7 @@
 // What a deploy knows about the machines and the cluster, and the steps that it can take.
 
 import type { ClusterMember } from "../../client/index.ts";
-import type { ManagerKind } from "../install/service-managers.ts";
+import type { ManagerKind } from "../install/service.ts";
 
 /** How a machine differs from its folder. */
 export type MachineFacts = {

@@ -15,8 +15,7 @@ import { FOUNDERS_FILE, INSTALLED_FILES, SERVERS_FILE, type PlannedMachine } fro
 import { fileChange, ownEntry } from "../install/file-changes.ts";
 import { editConflict, hashOf, isNewerCertificate } from "../install/from-folder.ts";
 import { roleIn } from "../install/plan.ts";
-import { managers, type ManagerKind } from "../install/service-managers.ts";
-import { parseEnvFile, places } from "../install/service.ts";
+import { managers, parseEnvFile, places, type ManagerKind } from "../install/service.ts";
 import { compareBuilds, type Build, type MachineFacts } from "./facts.ts";
 import { REPLACED_FILE, RESYNCED_FILE, TLS, uploads } from "./scripts.ts";
 import type { RootShell } from "./shell.ts";

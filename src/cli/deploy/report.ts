@@ -3,9 +3,8 @@
 import { join } from "node:path";
 import { typeable } from "../../base/values.ts";
 import { addressesOf, machineNamed, type ClusterPlan } from "../install/cluster-plan.ts";
-import { BACKUP_FILE } from "./deployment.ts";
+import { BACKUP_FILE, DRAIN_REASON } from "./deployment.ts";
 import { isUp, type DeployFacts, type MachineFacts, type MachineStep, type DeployStep } from "./facts.ts";
-import { DRAIN_REASON } from "./observe.ts";
 import { scriptOf } from "./scripts.ts";
 
 /** `pending` and `drained` are null if they are unknown. */

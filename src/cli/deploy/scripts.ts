@@ -1,8 +1,7 @@
 // The commands that a deploy runs on a machine, as root. They use only released flags, because a rollback installs an older executable.
 
 import { shellQuote } from "../../base/values.ts";
-import { managers } from "../install/service-managers.ts";
-import { places } from "../install/service.ts";
+import { managers, places } from "../install/service.ts";
 import type { MachineStep } from "./facts.ts";
 
 /** Keys go to /run, which is in memory. The executable goes next to the installed one, so that a rename replaces it. */

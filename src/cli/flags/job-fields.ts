@@ -2,11 +2,11 @@
 
 import { Option } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import type { FieldKind } from "../../definition/row.ts";
-import { leavesOf, cliFields, type Field, type FieldValues } from "../../definition/table.ts";
+import type { FieldKind } from "../../definition/fields.ts";
+import { cliFields, leavesOf, type Field, type FieldValues } from "../../definition/table.ts";
 import { isoOfTyped } from "../durations.ts";
 import { defined, pairs, type JobBody } from "./payload.ts";
-import { declaredInputs } from "./inputs.ts";
+import type { InputValues } from "../../definition/inputs.ts";
 
 const MIB_PER_GIB = 1_024;
 const hints: Readonly<Partial<Record<FieldKind, string>>> = {
@@ -72,4 +72,26 @@ function mebibytesOf(text: string, flag: string): number {
   const [, count, unit = "m"] = /^(\d{1,9})([mg])?(?:i?b)?$/i.exec(text) ?? [];
   if (count === undefined) throw new PawlError("invalid", `${flag}: expected MiB like 512, or 2g, got ${JSON.stringify(text)}`);
   return Number(count) * (unit.toLowerCase() === "g" ? MIB_PER_GIB : 1);
+}
+
+// Parses --input and --set. Unlike label values, input values aren't trimmed.
+
+/** Parses input declarations like "month" (no default) or "month=11" (with a default). */
+function declaredInputs(texts: readonly string[]): InputValues {
+  return Object.fromEntries(texts.map((text) => split(text) ?? [text, ""]));
+}
+
+export function setInputs(texts: readonly string[]): InputValues {
+  return Object.fromEntries(
+    texts.map((text) => {
+      const pair = split(text);
+      if (pair === undefined) throw new PawlError("invalid", `--set: expected name=value, got ${JSON.stringify(text)}`);
+      return pair;
+    }),
+  );
+}
+
+function split(text: string): readonly [string, string] | undefined {
+  const at = text.indexOf("=");
+  return at < 1 ? undefined : [text.slice(0, at), text.slice(at + 1)];
 }

@@ -7,6 +7,8 @@ import { jobName } from "../../definition/job-names.ts";
 import { reasonOf } from "../../protocol/error-reasons.ts";
 import { plain, type Io } from "../output.ts";
 import { bestEffort } from "./results.ts";
+import { advice } from "../../base/values.ts";
+import { splitAbilityType } from "../../base/abilities.ts";
 
 /** A search lists exact keys first, so a typo isn't worth a scan of every job. */
 const PAGES_MAX = 3;
@@ -64,4 +66,21 @@ async function descend(typed: string, id: string, name: string, client: Client):
     .filter((each) => each.job_id !== undefined && `${typed} / `.startsWith(`${name} / ${each.name} / `))
     .sort((a, b) => b.name.length - a.name.length);
   return call?.job_id === undefined ? [id, name] : descend(typed, call.job_id, `${name} / ${call.name}`, client);
+}
+
+// Tells somebody who wants to stop a job type which queue to pause. Only a queue's pause holds new jobs, retries and sleeping runs.
+
+const NAMED_MAX = 5;
+
+/** Judges by one page of the type's jobs. Undefined if that is empty. */
+export async function howToHold(type: string, namespace: string | undefined, { jobs }: Client): Promise<string | undefined> {
+  const page = await bestEffort(jobs.page({ job_type: type, ...(namespace !== undefined && { namespace }) }));
+  const ways: string[] = [];
+  for (const queue of [...new Set(page?.items.flatMap((job) => job.queue ?? []))].slice(0, NAMED_MAX)) {
+    const types = (await bestEffort(jobs.types({ queue }))) ?? [];
+    const others = types.map((each) => each.job_type).filter((name) => name !== type && splitAbilityType(name) === undefined);
+    const names = `${others.slice(0, NAMED_MAX).join(", ")}${others.length > NAMED_MAX ? ", ..." : ""}`;
+    ways.push(`${advice`queue pause ${queue}`} holds everything in that queue${others.length > 0 ? `, including ${names}` : ""}`);
+  }
+  return ways.length === 0 ? undefined : plain(ways.join("; "));
 }

@@ -2,16 +2,15 @@
 
 import { ignoreErrors } from "../../base/fallbacks.ts";
 import { advice, joinWithAnd } from "../../base/values.ts";
-import type { Client, Job } from "../../client/index.ts";
+import type { Client, Job, Node } from "../../client/index.ts";
 import { KEEP_BACKGROUND } from "../../definition/background.ts";
 import { mailVariables } from "./crontab/variables.ts";
 import { refusing, type ImportedFile, type ImportedJob } from "./imported-jobs.ts";
-import { nodeIn, requiredTags, tagsOf, type ImportPlace } from "./placement.ts";
-import { onSameMachine } from "./same-machine.ts";
+import { nodeIn, requiredTags, runsOnEveryNode, tagsOf, type ImportPlace } from "./placement.ts";
 import type { BroughtSource, SourceOptions } from "./source.ts";
-import { inStoredZones } from "./stored-zones.ts";
-import { definedFields, recordIn } from "./unknown-values.ts";
+import { definedFields, listIn, recordIn, textIn, type Fields } from "./unknown-values.ts";
 import { vanishedJobs } from "./vanished-lines.ts";
+import { isDeepStrictEqual } from "node:util";
 
 /** `added` are the jobs that don't exist yet. `vanished` are the active jobs that seem to be from lines that the crontab no longer has. */
 export type MatchedFile = { readonly imported: ImportedFile; readonly added: readonly ImportedJob[]; readonly vanished: readonly Job[] };
@@ -86,4 +85,80 @@ export async function placeNotes(place: ImportPlace | undefined, jobs: readonly 
       const which = tags.join() === place?.tags.join() ? "these jobs" : "jobs that need it";
       return `no node ${what}, so ${which} won't run until one joins; \`pawl node ls\` lists nodes and their tags`;
     });
+}
+
+// Refuses the jobs of one machine's file that the cluster would run on another machine, or as another user.
+
+type Choices = Pick<SourceOptions, "isOneNode" | "runAs">;
+
+const CHOOSE = "so choose where: --node NAME, --tag TAG, --every-node, or --one-node for any one";
+
+async function onSameMachine(imported: ImportedFile, choices: Choices, client: Client): Promise<ImportedFile> {
+  if (!imported.jobs.some((each) => mayRoam(each, choices) || userOf(each, choices) !== undefined)) return imported;
+  const nodes = await client.nodes.list().catch(ignoreErrors("forbidden"));
+  return refusing(imported, (each) => whyElsewhere(each, choices, nodes));
+}
+
+/** `nodes` is undefined if the caller may not list them. */
+function whyElsewhere(each: ImportedJob, choices: Choices, nodes: readonly Node[] | undefined): string | undefined {
+  const tags = tagsOf(each.job);
+  const fitting = nodes?.filter(
+    ({ node_id: id, types, tags: own }) =>
+      (types?.includes(each.job.job_type) ?? true) && tags.every((tag) => own.includes(tag) || nodeIn([tag]) === id),
+  );
+  if (mayRoam(each, choices) && fitting === undefined) return `it ran on one machine, and you may not list the nodes, ${CHOOSE}`;
+  if (mayRoam(each, choices) && (fitting?.length ?? 0) > 1) return `it ran on one machine, but several nodes could run it, ${CHOOSE}`;
+  const user = userOf(each, choices);
+  const other = fitting?.find((node) => node.shell_user !== user);
+  if (user === undefined || (other === undefined && (fitting?.length ?? 0) > 0)) return undefined;
+  const now =
+    other?.shell_user === undefined ? "Pawl can't tell who would run it" : `${other.node_id} runs commands as ${other.shell_user}`;
+  return `it ran as ${user}, but ${now}; add --run-as root, which runs each job as its own user`;
+}
+
+function mayRoam({ job, isOfOneMachine }: ImportedJob, { isOneNode }: Choices): boolean {
+  return isOfOneMachine === true && isOneNode !== true && tagsOf(job).length === 0 && !runsOnEveryNode(job);
+}
+
+function userOf({ formerUser }: ImportedJob, { runAs }: Choices): string | undefined {
+  return runAs === undefined ? formerUser : undefined;
+}
+
+// Keeps stored jobs in their time zone when a file that names none is read again, perhaps on a machine in another zone.
+
+/** The zone of each rule that has a time of day. */
+function zonesOf(job: Fields | undefined): string[] {
+  const schedule = recordIn(job, "schedule");
+  const rules = "any_of" in schedule ? listIn(schedule, "any_of").map((rule) => recordIn(rule)) : [schedule];
+  return rules.flatMap((rule) => textIn(rule, "timezone") ?? (textIn(rule, "cron") === undefined ? [] : "UTC"));
+}
+
+/**
+ * `inZone` reads the file with another default zone. `stored` has the stored job for each of the file's jobs. A new job joins the others,
+ * if they agree. `former` are the stored jobs whose lines are gone.
+ */
+function inStoredZones(
+  imported: ImportedFile,
+  inZone: (timezone: string) => ImportedFile,
+  stored: readonly (Fields | undefined)[],
+  former: readonly Fields[],
+): { readonly imported: ImportedFile; readonly zones: readonly string[] } {
+  const readings = new Map<string, ReadonlyMap<unknown, ImportedFile["jobs"][number]>>();
+  const read = (at: number, zone: string): ImportedFile["jobs"][number] | undefined => {
+    if (!readings.has(zone)) readings.set(zone, new Map(inZone(zone).jobs.map((each) => [each.job.job_id, each])));
+    return readings.get(zone)?.get(imported.jobs[at]?.job.job_id);
+  };
+  const own = imported.jobs.map(({ hasDefaultZone }, at) => {
+    const zones = hasDefaultZone === true ? zonesOf(stored[at]) : [];
+    // A timer can name a zone for only some of its rules.
+    return zones.find((zone) => isDeepStrictEqual(zonesOf(read(at, zone)?.job), zones)) ?? zones[0];
+  });
+  const kept = own.filter((zone) => zone !== undefined);
+  const zones = [...new Set(kept.length > 0 ? kept : former.flatMap(zonesOf))];
+  const shared = zones.length === 1 ? zones[0] : undefined;
+  const jobs = imported.jobs.map((each, at) => {
+    const zone = each.hasDefaultZone === true ? (own[at] ?? shared) : undefined;
+    return zone === undefined ? each : { ...(read(at, zone) ?? each), hasDefaultZone: false };
+  });
+  return { imported: { ...imported, jobs }, zones: jobs.some((each, at) => each !== imported.jobs[at]) ? zones : [] };
 }

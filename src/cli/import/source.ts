@@ -3,22 +3,20 @@
 
 import { createReadStream, statSync } from "node:fs";
 import { isObject } from "../../base/values.ts";
-import { PawlError, messageOf } from "../../base/errors.ts";
-import { lenientText } from "../../base/bytes.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
+import { lenientText, utf8Bytes } from "../../base/bytes.ts";
 import { textOfFile, utf8Pieces } from "../../base/textfile.ts";
 import { limits } from "../../limits.ts";
 import type { Context } from "../context.ts";
 import { isAnacrontab, readAnacrontab } from "./crontab/anacrontab.ts";
 import { RefusedFile, type ImportedFile } from "./imported-jobs.ts";
 import { isCrontab, readCrontab, type CrontabOptions } from "./crontab/crontab.ts";
-import { ownerAt, userColumnAt } from "./crontab/user-column.ts";
-import { withEachLine } from "./line-stream.ts";
+import { ownerAt, userColumnAt } from "./crontab/line.ts";
 import type { EngineOf, WhyUnguarded } from "./schedulers/translation.ts";
 import { listIn, recordIn, type Fields } from "./unknown-values.ts";
-import { refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
-import { JsonValues, isOnePerLine } from "./documents/json-values.ts";
-import { jobInLine, localLockNotes, DKRON_PLACE_ADVICE, placedJob, recursWithOverlap } from "./placement.ts";
-import { isForeign } from "./schedulers/detect-json.ts";
+import { isForeign, refuseForeign, startsLikeOtherFormat } from "./schedulers/detect.ts";
+import { isOnePerLine, JsonValues } from "./documents/json-values.ts";
+import { DKRON_PLACE_ADVICE, jobInLine, localLockNotes, placedJob, recursWithOverlap } from "./placement.ts";
 import { jobAsUser, namedUser, runAsText } from "./run-as.ts";
 import { readTimers } from "./systemd/timer.ts";
 import { isUnitText, loadUnits } from "./systemd/unit-files.ts";
@@ -261,4 +259,27 @@ async function* readChunks(file: string): AsyncGenerator<Uint8Array, void, undef
 function sizeOf(file: string): number | undefined {
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true ? found.size : undefined;
+}
+
+// Transforms a stream line by line, buffering at most one line.
+
+const NEWLINE = 0x0a;
+
+/** Applies `change` to each line. A line that is too long to be a job may pass through unchanged. */
+export async function* withEachLine(
+  pieces: AsyncIterable<Uint8Array>,
+  change: (line: string) => string,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const changed = (bytes: Uint8Array): string => lenientText(bytes).split("\n").map(change).join("\n");
+  let rest: Uint8Array = new Uint8Array(0);
+  for await (const piece of pieces) {
+    const bytes = Buffer.concat([rest, piece]);
+    const end = bytes.lastIndexOf(NEWLINE);
+    if (end >= 0) yield utf8Bytes(`${changed(bytes.subarray(0, end))}\n`);
+    rest = bytes.subarray(end + 1);
+    if (rest.length <= limits.bodyMaxBytes) continue;
+    yield rest;
+    rest = new Uint8Array(0);
+  }
+  if (rest.length > 0) yield utf8Bytes(changed(rest));
 }

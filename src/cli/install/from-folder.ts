@@ -5,7 +5,7 @@
 // (R4) Until a node has stored a membership, it takes its voters from its settings. So a founder's settings get a different set of members
 //      only once that can no longer change who votes.
 
-import { X509Certificate, createHash } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { PawlError } from "../../base/errors.ts";
@@ -18,11 +18,9 @@ import { checkCertificates, hangsOn } from "../../net/certificatecheck.ts";
 import { loadTls, type TlsMaterial } from "../../net/certificates.ts";
 import { FOUNDERS_FILE, INSTALLED_FILES, SERVERS_FILE } from "./cluster-plan.ts";
 import { fileChange, hasSameIds, memberEntries, withEntries, type FileChange } from "./file-changes.ts";
-import { places, parseEnvFile, type ServiceFile } from "./service.ts";
+import { managers, parseEnvFile, places, type ManagerKind, type ServiceFile } from "./service.ts";
 import type { Machine } from "./machine.ts";
-import { managers, type ManagerKind } from "./service-managers.ts";
-import { commandStep, serviceFileFor, programSteps, refuseWorker, userSteps, type InstallStep } from "./plan.ts";
-import { backupFolderSteps } from "./backup-folders.ts";
+import { commandStep, programSteps, refuseWorker, serviceFileFor, UNUSABLE_PATH, userSteps, type InstallStep } from "./plan.ts";
 
 export type MachineFolder = {
   readonly path: string;
@@ -265,4 +263,17 @@ export function accountSteps(jobsUser: string | undefined, machine: Machine, set
   const makeHome = ["install", "-d", "-m", "750", "-o", jobsUser, "-g", jobsUser, jobsHome];
   const home = machine.has(jobsHome) ? [] : [commandStep(machine, makeHome)];
   return [...userSteps(machine, user, data), ...userSteps(machine, jobsUser, jobsHome), ...home];
+}
+
+// Prepares the folders in `backup.folders` for the service.
+
+/** An existing folder keeps its owner, because other programs may use it too. */
+function backupFolderSteps(folders: readonly string[], machine: Machine): readonly InstallStep[] {
+  const unusable = folders.find((folder) => UNUSABLE_PATH.test(`${folder}/`) || !/^[\w./+@-]+$/.test(folder));
+  if (unusable !== undefined) {
+    const why = "it is in a home or temporary folder, or has special characters";
+    throw new PawlError("config", `backup.folders: a service can't use ${unusable}, because ${why}; use one like /var/backups/pawl`);
+  }
+  const missing = folders.filter((folder) => !machine.has(folder));
+  return missing.map((folder) => commandStep(machine, ["install", "-d", "-m", "700", "-o", places.user, "-g", places.user, folder]));
 }

@@ -1,7 +1,7 @@
 // The Prometheus alert rules. docs/monitoring.md has the runbook, and test/monitoring/ makes each rule fire.
 
 import { stringify } from "yaml";
-import { PAWL_JOBS, acrossReplicas, fromLeader, percentile } from "./queries.ts";
+import { acrossReplicas, fromLeader, PAWL_JOBS, percentile } from "./queries.ts";
 
 export type PrometheusRule = {
   readonly alert: string;
@@ -177,4 +177,43 @@ export function rulesText(): string {
   }));
   const header = "# Alert rules for Pawl, from `pawl install --for prometheus`. Pawl's docs/monitoring.md explains them.\n";
   return header + stringify({ groups: [{ name: "pawl", rules }] }, { lineWidth: 0 });
+}
+
+// Generates a Prometheus configuration that scrapes every cluster member and loads the alert rules.
+
+export const prometheusFiles = {
+  config: "pawl-prometheus.yml",
+  rules: "pawl-rules.yml",
+  token: "pawl-metrics.token",
+  ca: "pawl-ca.pem",
+} as const;
+
+export type ScrapedCluster = {
+  readonly members: readonly { readonly id: string; readonly address: string }[];
+  readonly hasTls: boolean;
+  /** The CA certificate in PEM format. Undefined if TLS is off or the system's CAs are sufficient. */
+  readonly ca: string | undefined;
+};
+
+export const exampleCluster: ScrapedCluster = {
+  members: ["a", "b", "c"].map((letter) => ({ id: `node-${letter}`, address: `node-${letter}.example:7500` })),
+  hasTls: true,
+  ca: "",
+};
+
+const HEADER = `# Scrapes a Pawl cluster. Use this file as it is, or copy both sections into your prometheus.yml.
+# Paths are relative to the configuration file. Give each cluster its own job, with a name that starts with "pawl".
+`;
+
+export function scrapeText({ members, hasTls, ca }: ScrapedCluster): string {
+  const job = {
+    job_name: "pawl",
+    scrape_interval: "15s",
+    scheme: hasTls ? "https" : "http",
+    authorization: { credentials_file: prometheusFiles.token },
+    ...(ca !== undefined && { tls_config: { ca_file: prometheusFiles.ca } }),
+    static_configs: members.map(({ id, address }) => ({ targets: [address], labels: { instance: id } })),
+  };
+  // Write YAML 1.1, the version that Prometheus reads. A node name like "no" then gets quotes, so it isn't mistaken for a boolean.
+  return HEADER + stringify({ rule_files: [prometheusFiles.rules], scrape_configs: [job] }, { version: "1.1" });
 }

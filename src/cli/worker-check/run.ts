@@ -9,11 +9,8 @@ import { allReady, startNodes } from "../dev/nodes.ts";
 import { planDev } from "../dev/plan.ts";
 import { exitCodes } from "../exitcodes.ts";
 import { onStopSignal } from "../daemon/stop-signals.ts";
-import { LAST_CASE, workerCases } from "./cases.ts";
+import { hookOfCase, LAST_CASE, stepCases, workerCases, WORKFLOW_TYPE, workflowCases } from "./cases.ts";
 import { CaseHarness, expect, NO_STEPS, type CheckSetup, type WorkerCase } from "./harness.ts";
-import { hookOfCase } from "./hook-cases.ts";
-import { stepCases } from "./step-cases.ts";
-import { WORKFLOW_TYPE, workflowCases } from "./workflow-cases.ts";
 
 export type WorkerCheckOptions = { readonly only?: string; readonly skip?: string; readonly json?: boolean | undefined };
 type CaseVerdict = {

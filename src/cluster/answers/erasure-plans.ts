@@ -11,7 +11,7 @@ import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
-import { findDeleted } from "../../jobs/tables/deletedrows.ts";
+import { findDeleted } from "../../jobs/tables/job-ids.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { removalOf } from "../../jobs/views/bodies.ts";

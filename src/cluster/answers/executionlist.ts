@@ -27,7 +27,7 @@ import type { Found, HistoryPage } from "../../storage/history/historysearch.ts"
 import { cursorOf } from "./cursor.ts";
 import type { Owners } from "./owners.ts";
 import type { HistoryReader } from "./stores.ts";
-import { SeenRecords } from "./namespaces/historyfilter.ts";
+import { SeenRecords } from "./namespaces/visibility.ts";
 import type { Read } from "./slices.ts";
 import { jobMatcher } from "./search/jobmatch.ts";
 import { containsError, searchOf } from "../../jobs/views/searchtext.ts";

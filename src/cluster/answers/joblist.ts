@@ -10,7 +10,7 @@
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { findDeleted } from "../../jobs/tables/deletedrows.ts";
+import { findDeleted } from "../../jobs/tables/job-ids.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { findEnded, isListedByStatus, storedEnded } from "../../jobs/tables/endedrows.ts";
 import { decodeDefinition, decodeEnded, decodeRow, specOf } from "../../jobs/definition.ts";
@@ -33,7 +33,7 @@ import { isLastPage } from "./stores.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
 import { asksForTraits, hasTraits } from "./search/tablesearch.ts";
-import { skippingOf } from "../../planner/upcoming.ts";
+import { skippingOf } from "../../planner/skips.ts";
 import { bootlessOf, parentBlockers, withCopies } from "../../jobs/views/copies.ts";
 import { wholeDefinition, wholePast } from "../../jobs/views/bodies.ts";
 import { lookUp } from "./search/endedindex.ts";

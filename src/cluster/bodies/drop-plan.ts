@@ -5,7 +5,7 @@ import { difference, sizeOf, union, type Ranges } from "../../base/ranges.ts";
 import { segmentOf } from "../../jobs/bodies.ts";
 import { decodeAbout } from "../../jobs/about.ts";
 import { decodeRow, type EndedFacts } from "../../jobs/definition.ts";
-import type { BodyUse, DropPlan, SpaceView } from "../../jobs/space.ts";
+import type { BodyUse, DatabaseUse, DropPlan, SpaceView } from "../../jobs/space.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { storedEnded } from "../../jobs/tables/endedrows.ts";
@@ -13,13 +13,14 @@ import { decodeEarlier } from "../../jobs/tables/placing.ts";
 import { heldIn, listsJobs, type Segment } from "../../jobs/tables/segments.ts";
 import { limits } from "../../limits.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
-import { eachRow, findNeeds, pageOf, type PageRows, type PagedSteps } from "../../planner/needs.ts";
+import { awaitsSummarizing, eachRow, findNeeds, pageOf, type PagedSteps, type PageRows } from "../../planner/needs.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
 import type { Caller, Read } from "../answers/slices.ts";
 import type { ColdPages, HistoryReader } from "../answers/stores.ts";
 import type { Assembled } from "../assemble.ts";
-import { databaseUse } from "./database-use.ts";
 import { freedBytes } from "./dropper.ts";
+import { DefinitionWalk } from "../../jobs/tables/definitionrows.ts";
+import { spaceLimits } from "../../limits/space.ts";
 
 type Sizes = Pick<BodyStore, "bytesOf">;
 type Sources = {
@@ -117,4 +118,47 @@ async function searched<T>({ cold, read }: Sources, search: PagedSteps<T>): Prom
     });
   }
   return step.value;
+}
+
+// Estimates what the payloads in the database take, which a drop can't reach (H49). The dashboard asks often, so it reads only samples.
+
+/** Its multiples spread evenly, however few there are, and follow no pattern in the jobs. */
+const GOLDEN_RATIO = 0.618_033_988_75;
+
+export function* databaseUse(state: State): PagedSteps<DatabaseUse> {
+  const { pool } = state.jobs;
+  const waiting = yield* sampled(pool.count, (share) => {
+    const first = pool.nextUsed(0);
+    if (first === 0) return 0;
+    const job = pool.nextUsed(first - 1 + Math.floor(share * (pool.end - first))) || first;
+    return new DefinitionWalk(state).of(job).specJson.length;
+  });
+  const dead = yield* firstIds(coldKeys.deadLetters);
+  // A recurring job's dead letter has no payload of its own.
+  const deadLetters = yield* sampled(state.deadLetters, (share) => storedEnded(state, pick(dead, share))?.definition.length ?? 0);
+  return { waiting, deadLetters, isMoving: pool.parkedCount > 0 || (yield* hasUnfiled(state)) };
+}
+
+function* hasUnfiled(state: State): PagedSteps<boolean> {
+  for (const jobId of yield* firstIds(coldKeys.unfiledJobs)) if (!(yield* awaitsSummarizing(state, jobId))) return true;
+  return false;
+}
+
+function* firstIds(prefix: string): PagedSteps<string[]> {
+  const rows: PageRows = yield pageOf(prefix);
+  return rows.map(([key]) => key.slice(prefix.length));
+}
+
+function pick(ids: readonly string[], share: number): string {
+  return ids[Math.floor(share * ids.length)] ?? "";
+}
+
+/** `bytesAt` measures the job at a share of the way through them. */
+function* sampled(jobs: number, bytesAt: (share: number) => number): PagedSteps<BodyUse> {
+  let [count, bytes] = [0, 0];
+  while (jobs > 0 && count < spaceLimits.samplesMax && bytes < spaceLimits.sampledMaxBytes) {
+    bytes += bytesAt((++count * GOLDEN_RATIO) % 1);
+    yield;
+  }
+  return { jobs, bytes: Math.round((jobs * bytes) / Math.max(1, count)) };
 }

@@ -11,7 +11,7 @@ export type BodyFrame =
   | ({ readonly kind: "lacks" } & Range)
   /** To be answered once `index` is applied. `atMs` is the asker's own time, and comes back in the answer. */
   | { readonly kind: "poll"; readonly index: number; readonly atMs: number }
-  /** How far a member has wiped erasures from its disk (erasing.ts). */
+  /** How far a member has wiped erasures from its disk (bodies/keeper.ts). */
   | { readonly kind: "ask_wiped"; readonly poll: number }
   | { readonly kind: "wiped"; readonly poll: number; readonly index: number; readonly waits?: string | undefined }
   | ({ readonly kind: "report" } & HoldingsReport);

@@ -9,7 +9,7 @@ import { executionId } from "../../base/token.ts";
 import type { KeyUse } from "../../jobs/command.ts";
 import type { Reply } from "../../jobs/reply.ts";
 import type { Change, ChangeReply, MembershipRequest } from "../../jobs/views.ts";
-import { isOperatorsHalt } from "../../jobs/tables/setting-room.ts";
+import { isOperatorsHalt } from "../../jobs/tables/settings.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { Plannable } from "../../planner/changes.ts";

@@ -22,7 +22,7 @@ import {
   type AgingRange,
 } from "../../planner/retention.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { listedKeys } from "./list-prefetch.ts";
+import { idsIn } from "../../jobs/tables/segments.ts";
 
 type Rows = readonly (readonly [string, Uint8Array])[];
 type ExpiryParts = { readonly state: State; readonly cold: ColdPages; readonly pace: { readonly agingPageMs: number } };
@@ -124,4 +124,32 @@ export class Expiry {
     const expired = state.segments.list().filter((segment) => segment.day < fromDay && hasExpired(state, segment));
     return expired.flatMap(({ number }) => (this.blocked.has(number) ? [] : number)).slice(0, limits.forgetKeysMax);
   }
+}
+
+// Reads the rows of finished jobs shortly before expiry or a recount needs them, on every member. Otherwise apply would look each one up,
+// and with random ids that makes LevelDB rewrite all finished jobs over and over.
+
+/** The keys of the id lists among these rows, and of the finished jobs that they name. */
+function listedKeys(rows: readonly (readonly [string, Uint8Array])[]): string[] {
+  return rows.flatMap(([key, list]) => (key.startsWith(coldKeys.idLists) ? [key, ...idsIn(list).map(coldKeys.ended)] : []));
+}
+
+/** Returns a function that stops it, and resolves once nothing is being read. */
+export function prefetchListed(state: State, cold: ColdPages, failed: (error: unknown) => void): () => Promise<void> {
+  let lastList: string | undefined;
+  let reading = Promise.resolve();
+  const read = async (): Promise<void> => {
+    const range = { gt: lastList as string, lt: `${coldKeys.idLists}~`, limit: limits.prefetchLists };
+    lastList = undefined;
+    const lists = await cold.page(range);
+    await cold.prefetch?.(listedKeys(lists));
+  };
+  state.onIdList = (list) => {
+    if (lastList === undefined) reading = reading.then(read).catch((error: unknown) => state.onIdList && failed(error));
+    lastList = list;
+  };
+  return () => {
+    state.onIdList = undefined;
+    return reading;
+  };
 }

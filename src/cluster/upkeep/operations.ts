@@ -14,13 +14,13 @@ import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { isAtLetters, type OperationFields, type OperationRow } from "../../jobs/tables/operations.ts";
+import { isAtLetters, type OperationFields, type OperationRow, type Selection } from "../../jobs/tables/operations.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import { settleItems } from "../../planner/changes.ts";
 import type { Served } from "../../planner/misfire.ts";
-import { ResumedDue, refreshResumeStep } from "../../planner/operations.ts";
+import { refreshResumeStep, ResumedDue } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
@@ -29,7 +29,6 @@ import { JobSelector } from "../answers/search/jobselector.ts";
 import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
 import { afterAction } from "../../jobs/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
-import { followsOpposite } from "./operation-order.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
@@ -410,4 +409,33 @@ function isCrowded(state: State, { select, backfill }: OperationRow): boolean {
 /** Returns how long to pause after a step. The pause is capped, because on a busy machine every step appears slow. */
 function pauseAfterMs(tookMs: number): number {
   return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
+}
+
+// Keeps a pause and a resume of the same jobs in the order in which they were accepted (H22k).
+
+const OPPOSITES: Readonly<Record<string, string>> = { pause: "resume", resume: "pause" };
+
+/** `namespacesOf` returns where the operation's author may change jobs, or undefined for everywhere. */
+function followsOpposite(
+  later: OperationRow,
+  all: Iterable<OperationRow>,
+  namespacesOf: (operation: OperationRow) => ReadonlySet<string> | undefined,
+): boolean {
+  if (OPPOSITES[later.action] === undefined || later.isDry === true) return false;
+  const reachOf = (operation: OperationRow): ReadonlySet<string> | undefined =>
+    operation.select.namespace === undefined ? namespacesOf(operation) : new Set([operation.select.namespace]);
+  return [...all].some((earlier) => {
+    const isOpposite = earlier.action === OPPOSITES[later.action] && earlier.isDry !== true;
+    if (!isOpposite || earlier.endedAtMs !== 0 || earlier.number > later.number || areDisjoint(earlier.select, later.select)) return false;
+    const [one, other] = [reachOf(earlier), reachOf(later)];
+    return one === undefined || other === undefined || [...one].some((namespace) => other.has(namespace));
+  });
+}
+
+/** Whether the filters themselves show that no job matches both. */
+function areDisjoint(one: Selection, other: Selection): boolean {
+  const differ = (own: string | undefined, others: string | undefined): boolean => (own ?? others) !== (others ?? own);
+  const [{ prefix = "", labels = {} }, { prefix: otherPrefix = "" }] = [one, other];
+  if (!prefix.startsWith(otherPrefix) && !otherPrefix.startsWith(prefix)) return true;
+  return differ(one.jobType, other.jobType) || Object.entries(labels).some(([name, value]) => differ(value, other.labels?.[name]));
 }

@@ -1,7 +1,7 @@
 // API response types, derived from the route schemas so that a changed response breaks the build.
 
 import type { Static } from "typebox";
-import type * as company from "../../protocol/oidc.ts";
+import type * as company from "../../protocol/access.ts";
 import type * as forms from "../../protocol/access.ts";
 import type * as answers from "../../api/answers.ts";
 import type { Shape } from "../../protocol/derive.ts";

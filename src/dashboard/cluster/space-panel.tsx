@@ -1,7 +1,7 @@
 // The Cluster page's section on the disk space that finished jobs take.
 
 import { formatBytes, formatCount } from "../../base/values.ts";
-import type { FreedSpace, SpaceUse } from "../../protocol/space.ts";
+import type { FreedSpace, SpaceUse } from "../../protocol/bodies.ts";
 import type { Action } from "../actions/actions.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { change } from "../app/api.ts";

@@ -17,7 +17,7 @@ import { applyAttach, applyBootstrap, applyNodeLost, applyNodeUp } from "./apply
 import { applyPlan, applyResults } from "./applyitems.ts";
 import { applyAdopt, applyPod } from "./applypods.ts";
 import { applyGrow, applyPut } from "./applysettings.ts";
-import { applyNotice, scheduleAlerts } from "./alerting.ts";
+import { applyNotice, scheduleAlerts } from "./alert-messages.ts";
 import { applyAs, applyPrincipal, applySecret } from "./applyaccess.ts";
 import { applyAside, applyMute, applyRedrive } from "./applyfailures.ts";
 import { applyManageBegin, applyManageStep, withManager } from "./applymanaged.ts";
@@ -33,7 +33,7 @@ import { applyCarryBody, applyDropBodies, applyFreeSpace, applyGiveUpBodies, app
 import { archiveFinished } from "../tables/endedrows.ts";
 import { keysAreFull, rememberKey, seenKey, turnKeys } from "../tables/keys.ts";
 import { applySupersede } from "../tables/call-copies.ts";
-import { roomOf, SHARED_ROOM } from "../tables/setting-room.ts";
+import { roomOf, SHARED_ROOM } from "../tables/settings.ts";
 import { refused } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";

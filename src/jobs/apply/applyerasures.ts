@@ -6,13 +6,13 @@ import { erasureLimits } from "../../limits/erasure.ts";
 import { decodeAbout, encodeAbout, ownPlaces, type About } from "../about.ts";
 import { rowTerms } from "../bodies.ts";
 import { decodeDefinition, settingsOf, specOf, type Ended } from "../definition.ts";
-import type { Erase, ErasedJob, ScrubPlan } from "../erasure-commands.ts";
+import { rowsSearchedFor, type Erase, type ErasedJob, type ScrubPlan } from "../erasure-commands.ts";
 import { scrubLostRuns } from "../lost-runs.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { withoutDeparted } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { archiveIfFinished, findEnded, moveEnded, storedEnded } from "../tables/endedrows.ts";
 import type { Erasure } from "../tables/erasures.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -23,7 +23,6 @@ import { hasUnfinishedDescendants } from "../families/relatives.ts";
 import { removeBody } from "./applyretention.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
-import { rowsSearchedFor } from "../data-places.ts";
 import { entryOf } from "../traces.ts";
 
 /** Why a job that exists can't be erased now. */

@@ -15,27 +15,31 @@ import { dropDeadLetter, findDeadLetter, type DeadLetterRow } from "../tables/de
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { lastStep, required } from "../tables/steplogs.ts";
-import { findJob } from "./applychanges.ts";
-import { addAbout } from "./chains.ts";
+import { findJob, revise } from "./applychanges.ts";
+import { addAbout, spansByHand } from "./chains.ts";
 import { leaveIfDone, makeExecution, origin, suspendExecution, tellFollowers } from "./executions.ts";
-import { spansByHand } from "./dependencies.ts";
 import { takeNow, wasPutBack } from "./alert-messages.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { inputsOfRun } from "../../definition/inputs.ts";
 import { splitCopyId } from "../../definition/copies.ts";
-import { decodeDefinition, settingsOf, specOf, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, specOf, type Definition, type Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { attachMailbox, isPayloadChanged, resumeLog, resumeProblem } from "./steplife.ts";
-import { hasRunRoom, noRunRoom, hasRunRoomIn } from "../run-room.ts";
+import { hasRunRoom, hasRunRoomIn, noRunRoom } from "../run-room.ts";
 import { noteHook } from "../families/hooks.ts";
 import { adoptChild } from "../families/children.ts";
 import { salvageMailbox } from "./mail.ts";
 import { redriveWarning, setAsideWarning, withRepeatedCalls } from "../families/redrives.ts";
 import { listJob } from "../tables/unfiled.ts";
-import { enlargedClass, enlargeJob, enlargingProblem } from "./enlarged-redrives.ts";
 import { continueRun } from "./continued-runs.ts";
 import { releaseIfResumed } from "../families/holds.ts";
 import { familyOf } from "../families/relatives.ts";
+import { classText } from "../../definition/stored.ts";
+import { classFits } from "../policies.ts";
+import { managerOf } from "../tables/managedrows.ts";
+import { enlargeRuns, specWithLargeValues } from "./enlarged-runs.ts";
+import { roomFor } from "./newjob.ts";
+import { reclass } from "./reclass.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
@@ -230,4 +234,35 @@ export function applyMute(state: State, body: ByteReader, index: number): Reply 
   if (alert === undefined) return refused("conflict", "only an alert can be muted");
   state.alerts.set(ref.job, { ...alert, mutedUntilMs: untilMs });
   return { kind: "done", status: "muted", jobId: undefined, sequence: undefined, index };
+}
+
+// A redrive with `large_values` gives the setting to a failed one-off job, which has left the table and so can't be updated. The job keeps
+// it, or a later resume would fall back to limits that its steps already exceed. Only state version 7 needs this.
+
+/** The class that the redrive gives the job, if it changes it. */
+function enlargedClass(state: State, definition: Definition, { hasLargeValues }: RedriveChoice): string | undefined {
+  const own = hasLargeValues === true && !supports(state, "oneSizeLimit") ? settingsOf(definition).class : undefined;
+  return own === undefined || own.hasLargeValues === true ? undefined : classText({ ...own, hasLargeValues: true });
+}
+
+/** `job` is 0 if the job has left the table. */
+function enlargingProblem(state: State, job: number, definition: Definition, choice: RedriveChoice): Reply | undefined {
+  const text = enlargedClass(state, definition, choice);
+  if (text === undefined) return undefined;
+  const { jobId, uid } = definition;
+  const instead = (what: string, how: string): Reply => refused("conflict", `${jobId} ${what}; ${how} large_values, and then redrive it`);
+  if (managerOf(state, jobId, uid) !== undefined) return instead("is defined in a file or a set of schedules", "give it there");
+  if (splitCopyId(jobId) !== undefined) return instead("is a copy of an every-node job", "update that job with");
+  if (job !== 0 && !state.jobs.has(job, jobFlags.oneShot)) return instead("has further runs", "update it with");
+  return roomFor(state, classFits(state, text), true);
+}
+
+/** Call it once the redrive's run exists. */
+function enlargeJob(state: State, job: number, text: string): void {
+  const { jobs, live } = state;
+  revise(state, job, specWithLargeValues(definitionOf(state, job)), undefined);
+  reclass(state, job, text);
+  enlargeRuns(state, job, "redrive");
+  state.armJob(job);
+  for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number) state.armLive(slot);
 }

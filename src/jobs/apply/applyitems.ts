@@ -25,7 +25,7 @@ import { isUnsure } from "../unsure.ts";
 import { omissionIn, splitWarned } from "../warnings.ts";
 import { dropPassedOfParent } from "./copyskips.ts";
 import { coversSkip, takeSkip } from "./skipping.ts";
-import { carryFailures, countFailure } from "./failing.ts";
+import { carryFailures, countFailure } from "./outcomes.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { applyParking, awaitTarget, noteUnsentAttempt } from "./target-waits.ts";
 import { isAtMostOnce } from "../delivery.ts";

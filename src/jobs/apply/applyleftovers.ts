@@ -11,9 +11,8 @@ import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { definitionOf, scrubBlock } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted, findJob } from "../tables/job-ids.ts";
 import { changeEnded, storedEnded } from "../tables/endedrows.ts";
-import { findJob } from "../tables/job-ids.ts";
 import { dayOf } from "../tables/placing.ts";
 import {
   claimResult,

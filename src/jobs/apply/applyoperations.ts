@@ -12,8 +12,14 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isAtLetters, stopsJobs } from "../tables/operations.ts";
-import type { BackfillSpec, OperationFields, OperationRow, RefusedChange } from "../tables/operations.ts";
+import {
+  isAtLetters,
+  stopsJobs,
+  type BackfillSpec,
+  type OperationFields,
+  type OperationRow,
+  type RefusedChange,
+} from "../tables/operations.ts";
 import { UNFINISHED_CANCEL, type JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "../operationitems.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -26,7 +32,6 @@ import { unstoppedAttempts } from "./deleted-runs.ts";
 import { cancelLive, makeExecution, origin } from "./executions.ts";
 import { cancelFailed } from "./final-cancel.ts";
 import { keepId } from "./kept-ids.ts";
-import { copiesReached, copyRefusal } from "./operationcopies.ts";
 import { decodeDefinition } from "../definition.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -37,6 +42,8 @@ import { endWait, hasWait, selectedWait } from "./wake.ts";
 import { countedAs } from "../counted.ts";
 import { cancelDoomedAncestors } from "../families/descendants.ts";
 import { summaryReleasedBy } from "../families/relatives.ts";
+import { splitCopyId } from "../../definition/copies.ts";
+import { copiesToTrigger } from "./everynode.ts";
 
 type Counting = Pick<OperationRow, "action" | "select"> & Partial<Pick<OperationRow, "beganAtMs">>;
 
@@ -395,4 +402,25 @@ export function backfilling({ jobs, live }: State, job: number): number {
     if (live.originOf(slot) === origin.backfill) count++;
   }
   return count;
+}
+
+// Handles every-node jobs in bulk operations. Each per-node copy counts as one job. If an operation selects both a copy and its parent job,
+// the copy is changed through the parent.
+
+type Action = OperationFields["action"];
+
+/** How many copies the action would change if it were applied to this job. */
+export function copiesReached(state: State, job: number, action: Action): number {
+  const { everyNode, jobs } = state;
+  if (!everyNode.isParent(job) || action === "wake") return 0;
+  if (action === "cancel") return everyNode.countOf(job);
+  if (action === "trigger") return copiesToTrigger(state, job).length;
+  return everyNode.copiesOf(job).filter((copy) => jobs.has(copy, jobFlags.paused) === (action === "resume")).length;
+}
+
+/** Refuses to delete an individual copy, because its parent would create it again. */
+export function copyRefusal(state: State, job: number, action: Action): Reply | undefined {
+  if (action !== "cancel" || !state.everyNode.copies.has(job)) return undefined;
+  const parentId = splitCopyId(definitionOf(state, job).jobId)?.parentId;
+  return refused("unprocessable", `it is a copy of ${parentId}; delete ${parentId} instead, or pause this copy`);
 }

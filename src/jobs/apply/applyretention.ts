@@ -16,7 +16,7 @@ import type { Ended, EndedFacts } from "../definition.ts";
 import { idsIn } from "../tables/segments.ts";
 import type { Removal } from "../bodies.ts";
 import { withoutBody } from "../keep.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { dropKeep } from "../tables/placing.ts";
 import { decodeLeftovers } from "../tables/leftovers.ts";
 

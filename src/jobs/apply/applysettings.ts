@@ -10,7 +10,7 @@ import type { StoredHalt } from "../tables/groups.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
 import { knownTypes, settingNames } from "../tables/settings.ts";
 import type { State } from "../state.ts";
-import { notifyTroubles } from "./alerting.ts";
+import { notifyTroubles } from "./alert-messages.ts";
 import { settingChanged } from "./applycopies.ts";
 import { submittableTypes } from "../abilities.ts";
 

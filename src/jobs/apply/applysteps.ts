@@ -6,7 +6,7 @@ import { stepNameProblem, type StepFault, type Snooze, type StepTimes, type Step
 import { limits } from "../../limits.ts";
 import type { RefusedJob, Reply, StepNews } from "../reply.ts";
 import type { State } from "../state.ts";
-import { stepsObstacle } from "../steps.ts";
+import { isPromoted, isWorkflow, stepsObstacle } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { uncacheDefinition } from "../tables/definitionrows.ts";
 import { runKind } from "../tables/livetable.ts";
@@ -15,11 +15,10 @@ import { ending, suspendExecution } from "./executions.ts";
 import { changeKind, openLog } from "./steplife.ts";
 import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
 import { addStep, countSnooze, endRun, isUnwanted, type StepProblem } from "./step-attempts.ts";
-import { isPromoted, isWorkflow } from "../waits.ts";
 import { failStray, promote, sleepAsPlainRun, storeForWorkflow, suspendWorkflow } from "./workflows.ts";
 import { supports } from "../../base/state-versions.ts";
 import { PROMOTION } from "../../definition/workflows.ts";
-import { wakeRested } from "../families/activity.ts";
+import { wakeRested } from "../families/holds.ts";
 import { isAtMostOnce } from "../delivery.ts";
 
 type Refusal = Omit<RefusedJob, "at">;

@@ -4,7 +4,7 @@ import { copyId } from "../../definition/copies.ts";
 import { decodeDefinition, settingsOf, type Ended } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { liveState } from "../tables/livetable.ts";
 import { cancelLive } from "./executions.ts";
 

@@ -13,7 +13,7 @@
 // (X3) Records tell whose they are by a job's number, which is used again. The one record of a job that leaves with it has its id; who had
 //      a number until when is a cold row otherwise. Most jobs run once: their row was a fifth of what one of them costs.
 
-import { countedAttempts, logOf, uncountedAttempts } from "../steps.ts";
+import { countedAttempts, isPromoted, isWorkflow, logOf, uncountedAttempts } from "../steps.ts";
 import { hasRoomForJob, isDeleted } from "./admission.ts";
 import { countAt, countRunning } from "../tables/occupancy.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -35,26 +35,22 @@ import { noEnd, unnumbered } from "../spans.ts";
 import type { End } from "../spans.ts";
 import { isWarned } from "../warnings.ts";
 import { closePod, openPod } from "./applypods.ts";
-import { spanOf } from "./chains.ts";
-import { hear, isLastRun, isOver } from "./dependencies.ts";
-import { noteExecution, noteUnrun, isExtraRun } from "./outcomes.ts";
+import { hear, isLastRun, isOver, spanOf } from "./chains.ts";
+import { countLostNode, isExtraRun, noteExecution, noteUnrun } from "./outcomes.ts";
 import { limits } from "../../limits.ts";
 import { assert } from "../../base/errors.ts";
 import { holdInterval, startInterval } from "./afterend.ts";
-import { forgetDeleted } from "../tables/deletedrows.ts";
+import { forgetDeleted } from "../tables/job-ids.ts";
 import { attachMailbox, beginWorkflowAttempt, changeKind, closeLog, finalNote } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
 import { endingAfterDeletion, leaveGroup } from "../families/group-items.ts";
-import { noteAttemptError } from "./attempt-errors.ts";
-import { countLostNode } from "./failing.ts";
+import { countIn, event, fillRecord, noteAttemptError } from "./run-record.ts";
 import { skipsPause } from "../key-order.ts";
 import { isSuspect } from "../suspects.ts";
 import { dropDeadLetter } from "../tables/deadletters.ts";
-import { isPromoted, isWorkflow } from "../waits.ts";
 import { hasRunRoom } from "../run-room.ts";
 import { declaredAbilities, knownAbilities } from "../abilities.ts";
 import { addHook, hookOf, owesOnCancel, unblock, yieldToSiblings } from "../families/hooks.ts";
-import { countIn, event } from "./run-events.ts";
 import { awaitDescendants, reportChildRun, untie } from "../families/children.ts";
 import { noteReaders, noteStay, takeStay } from "../tables/leftovers.ts";
 import { listLeftovers, listRecurringRun } from "./applyleftovers.ts";
@@ -62,7 +58,6 @@ import { isAtMostOnce } from "../delivery.ts";
 import { giveUpPlace, keepPlace } from "./places-in-order.ts";
 import { handOverRun } from "./continued-runs.ts";
 import { decideId, settleId } from "./kept-ids.ts";
-import { fillRecord } from "./run-record.ts";
 import { forgetEvents, isSeriesJob, recordedEvents } from "../events.ts";
 import { EXPIRED, runExpiresAtMs } from "../expiry.ts";
 import { wasWorkerStopping } from "../../base/notstarted.ts";

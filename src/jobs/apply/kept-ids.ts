@@ -9,16 +9,15 @@ import { isGroupItem } from "../families/relatives.ts";
 import { endings } from "../history.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { logOf } from "../steps.ts";
+import { isPromoted, isWorkflow, logOf } from "../steps.ts";
 import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { changeEnded, findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import { isFixedJob } from "../tables/placing.ts";
 import { stepCount } from "../tables/steplogs.ts";
-import { isPromoted, isWorkflow } from "../waits.ts";
 
 /** Keeps the id of a job that has just been cancelled taken, however its attempt ends. */
 export function keepId(state: State, jobId: string, isOnHold = false): void {

@@ -5,7 +5,7 @@ import { supports } from "../../base/state-versions.ts";
 import type { Ended } from "../definition.ts";
 import { endings } from "../history.ts";
 import type { State } from "../state.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { changeEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 

@@ -11,11 +11,10 @@ import type { State } from "../state.ts";
 import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { noEnds, type Edge } from "../tables/linkrows.ts";
+import { noEnds, type Edge } from "../tables/links.ts";
 import { limits } from "../../limits.ts";
-import { newChain } from "./chains.ts";
+import { edgeAfter, endsIfMissed, isOver, newChain, release } from "./chains.ts";
 import { closeIfOver } from "./executions.ts";
-import { edgeAfter, endsIfMissed, isOver, release } from "./dependencies.ts";
 import { revive, reviveProblem } from "./revive.ts";
 import { addReader } from "./applyleftovers.ts";
 

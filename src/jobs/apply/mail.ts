@@ -7,7 +7,7 @@ import type { State } from "../state.ts";
 import { runKind } from "../tables/livetable.ts";
 import type { Mailbox, Mailboxes } from "../tables/mailboxes.ts";
 import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
-import { waitsOf } from "../waits.ts";
+import { waitsOf } from "../steps.ts";
 import { endWait } from "./waits.ts";
 import { supports } from "../../base/state-versions.ts";
 

@@ -7,13 +7,12 @@ import type { State } from "../state.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
 import { stepCount, type LoggedStep, type StepLog } from "../tables/steplogs.ts";
-import { waitsOf } from "../waits.ts";
+import { valueSizes, waitsOf } from "../steps.ts";
 import { endExecution, ending } from "./executions.ts";
-import { countFailure } from "./failing.ts";
+import { countFailure } from "./outcomes.ts";
 import { changeKind, openLog } from "./steplife.ts";
 import { supports } from "../../base/state-versions.ts";
 import { escapeBytes, withSizeRemedy } from "../../definition/large-values.ts";
-import { valueSizes } from "../steps.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import type { ExecutionView } from "../views.ts";
 

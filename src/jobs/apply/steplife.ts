@@ -9,7 +9,7 @@ import { decodeAbout, encodeAbout } from "../about.ts";
 import { specOf, type Definition } from "../definition.ts";
 import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { currentFault, logOf } from "../steps.ts";
+import { currentFault, isFailedStep, isPromoted, logOf, timelineStep, waitsOf } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeadLetter, putDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
@@ -19,7 +19,6 @@ import { emptyLog, required, stepCount, type LoggedStep, type OpenWait, type Ste
 import type { RedriveChoice } from "../commandtypes.ts";
 import { limits } from "../../limits.ts";
 import { abilityBit } from "../abilities.ts";
-import { isFailedStep, isPromoted, timelineStep, waitsOf } from "../waits.ts";
 import { workflowRedriveProblem } from "../families/redrives.ts";
 import { endTimers, setWaits } from "./waits.ts";
 import { joinedWarnings } from "../warnings.ts";

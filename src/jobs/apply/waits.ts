@@ -4,7 +4,7 @@
 import { utf8Length, type StepKind } from "../../definition/steps.ts";
 import type { State } from "../state.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
-import { byDeadline, waitsOf } from "../waits.ts";
+import { byDeadline, waitsOf } from "../steps.ts";
 
 export function setWaits(log: StepLog, waits: readonly OpenWait[]): void {
   log.extras = { ...log.extras, waits: waits.length === 0 ? undefined : waits };

@@ -15,8 +15,7 @@ import { liveState } from "../tables/livetable.ts";
 import { managerOf } from "../tables/managedrows.ts";
 import type { Selection } from "../tables/operations.ts";
 import { endSleep, type OpenWait, type StepLog } from "../tables/steplogs.ts";
-import { logOf } from "../steps.ts";
-import { byDeadline, isWorkflow, pendingWaits, waitsOf as openWaitsOf, waitsToWake } from "../waits.ts";
+import { byDeadline, isWorkflow, logOf, waitsOf as openWaitsOf, pendingWaits, waitsToWake } from "../steps.ts";
 import { endTimers, setWaits } from "./waits.ts";
 
 import { isSameJob, redefine } from "./applychanges.ts";

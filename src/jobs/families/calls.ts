@@ -16,7 +16,7 @@ import { forgetEnded } from "../tables/endedrows.ts";
 import type { Family } from "./family-table.ts";
 import type { OpenWait, StepLog } from "../tables/steplogs.ts";
 import type { ParentLink } from "../tables/ties.ts";
-import { childId, waitsOf } from "../waits.ts";
+import { childId, waitsOf } from "../steps.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { redrive } from "../apply/applyfailures.ts";
 import { addAbout } from "../apply/chains.ts";

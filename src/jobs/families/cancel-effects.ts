@@ -11,7 +11,7 @@ import { findEnded } from "../tables/endedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { runKind } from "../tables/livetable.ts";
-import { isWorkflow } from "../waits.ts";
+import { isWorkflow } from "../steps.ts";
 import { ancestorsOf, familyOf, isGroupItem } from "./relatives.ts";
 
 function add(effects: CancelEffects, name: keyof CancelEffects): void {

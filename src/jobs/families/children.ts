@@ -11,7 +11,7 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { ParentLink } from "../tables/ties.ts";
-import { childId, waitsOf } from "../waits.ts";
+import { childId, waitsOf } from "../steps.ts";
 import { omissionIn } from "../warnings.ts";
 import { endTimers, endWait, makeDue } from "../apply/waits.ts";
 import { supports } from "../../base/state-versions.ts";
@@ -21,8 +21,7 @@ import { escapeBytes } from "../../definition/large-values.ts";
 import { enlargedBytes } from "../results.ts";
 import { limits } from "../../limits.ts";
 import { utf8Length } from "../../definition/steps.ts";
-import { wakeRested } from "./activity.ts";
-import { awaitRest, endHook } from "./holds.ts";
+import { awaitRest, endHook, wakeRested } from "./holds.ts";
 
 const BEYOND_CHILDREN = `a run gets ${limits.largeValuesMaxBytes} bytes of children's results`;
 

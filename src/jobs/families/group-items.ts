@@ -6,8 +6,8 @@ import { endings } from "../history.ts";
 import { unnumbered, type End } from "../spans.ts";
 import type { State } from "../state.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/linkrows.ts";
-import { release } from "../apply/dependencies.ts";
+import type { Edge } from "../tables/links.ts";
+import { release } from "../apply/chains.ts";
 import { noteReaders } from "../tables/leftovers.ts";
 
 /** A class, for the same reason as `noEnd`. */

@@ -17,7 +17,7 @@ import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { required, type LoggedStep, type StepLog } from "../tables/steplogs.ts";
 import type { ParentLink } from "../tables/ties.ts";
-import { isFailedStep, waitsOf } from "../waits.ts";
+import { isFailedStep, waitsOf } from "../steps.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";

@@ -8,11 +8,10 @@ import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
-import { findJob } from "../tables/job-ids.ts";
+import { findDeleted, findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { ParentLink } from "../tables/ties.ts";
-import { childId } from "../waits.ts";
+import { childId } from "../steps.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 
 /** `sequence` is the run or dead letter that has the workflow's steps, or 0 once they are gone. `job` is 0 unless that run is live. */

@@ -7,7 +7,7 @@ import { findDeadLetter } from "../tables/deadletters.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { isFailure } from "../tables/jobtable.ts";
 import type { LoggedStep, StepLog } from "../tables/steplogs.ts";
-import { isFailedStep, waitsOf } from "../waits.ts";
+import { isFailedStep, waitsOf } from "../steps.ts";
 import type { Family } from "./family-table.ts";
 import { findChild } from "./relatives.ts";
 

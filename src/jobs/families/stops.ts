@@ -7,7 +7,7 @@ import { limits } from "../../limits.ts";
 import { endWait, makeDue, setWaits } from "../apply/waits.ts";
 import type { State } from "../state.ts";
 import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
-import { waitsOf } from "../waits.ts";
+import { waitsOf } from "../steps.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { familyOf, findChild } from "./relatives.ts";
 import { isCancelledCall, isWork } from "./resumes.ts";

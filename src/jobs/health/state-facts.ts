@@ -15,9 +15,15 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { findSet, outdatedSets, setCount } from "../tables/managedrows.ts";
 import type { Waits } from "../views.ts";
 import { deliveryOf } from "../views/delivery.ts";
-import type { HealthFacts, LimitUse, TokenFacts } from "./facts.ts";
-import { MissingNodes } from "./missing-nodes.ts";
+import type { HealthFacts, LimitUse, RunsWithoutNode, SlotHolder, TokenFacts } from "./facts.ts";
 import { hasRunRoomIn } from "../run-room.ts";
+import { acceptsJob, lacksLargeValues, matchesTags, mayRun, type RunNeeds } from "../apply/admission.ts";
+import type { NodeRow } from "../tables/nodes.ts";
+import { leftoverAdvice } from "../views/leftovers.ts";
+import { blockersOf, eligibleNodes, jobWaitsFor } from "../views/waiting.ts";
+import { rowsBySession } from "../tables/sessionrows.ts";
+import type { WaitSample } from "./stuck-runs.ts";
+import { withFreedSlots } from "../unanswered.ts";
 
 export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues" | "stuck" | "slotHolders">;
 
@@ -181,4 +187,131 @@ export function waitFacts(state: State, countWaits: (onNoNode: (job: number, cou
 
 function isPausedFor({ groups }: State, queue: string, namespace: string): boolean {
   return (groups.queues.get(queue)?.halt ?? (ownerOf(queue) === namespace ? groups.owned.get(queue)?.halt : undefined)) !== undefined;
+}
+
+// Groups the due runs that no node can take by what is missing, so that one forgotten job doesn't hide the loss of other workers.
+
+type Group = { readonly job: number; readonly need: string; readonly isPlanned: boolean; count: number };
+
+class MissingNodes {
+  private readonly state: State;
+  private readonly up: readonly NodeRow[];
+  private readonly resumed: readonly NodeRow[];
+  private readonly groups = new Map<string, Group>();
+  /** Thousands of classes can differ only in policies that don't matter here, so the nodes are searched once for all of them. */
+  private readonly byNeeds = new Map<string, Group>();
+
+  constructor(state: State) {
+    this.state = state;
+    this.up = state.nodes.rows.filter(({ session }) => session !== 0);
+    this.resumed = this.up.filter(({ halt }) => halt !== undefined).map((node) => ({ ...node, halt: undefined }));
+  }
+
+  /** Adds `count` runs like that of `job`. */
+  add(job: number, count: number): void {
+    const { state, byNeeds } = this;
+    if (!state.jobs.pool.has(job)) return;
+    const { jobType, placement, everyNode, hasLargeValues, isUntrusted } = state.classOf(job).spec;
+    const needs = [state.spaceOf(job).name, jobType, everyNode, hasLargeValues, isUntrusted, placement.mode, placement.tags].join(" ");
+    const group = byNeeds.get(needs) ?? this.groupOf(job);
+    byNeeds.set(needs, group);
+    group.count += count;
+  }
+
+  /** The largest group comes first. */
+  list(): RunsWithoutNode[] {
+    const { state } = this;
+    return [...this.groups.values()]
+      .sort((a, b) => b.count - a.count)
+      .map(({ job, need, isPlanned, count }, at) => ({
+        namespace: state.spaceOf(job).name,
+        need,
+        isPlanned,
+        count: Math.round(count),
+        example: at < healthLimits.examplesMax ? exampleOf(state, job) : undefined,
+      }));
+  }
+
+  private groupOf(job: number): Group {
+    const { state, groups } = this;
+    // A copy waits only for its own node. If that is a member, its absence is already a problem, and workers come and go.
+    const isPlanned = state.everyNode.copies.has(job) || this.resumed.some((node) => mayRun(node, state.classOf(job).spec));
+    const need = isPlanned ? "a node that is drained or away" : this.needOf(job);
+    const key = `${state.spaceOf(job).name} ${need}`;
+    const group = groups.get(key) ?? { job, need, isPlanned, count: 0 };
+    groups.set(key, group);
+    return group;
+  }
+
+  private needOf(job: number): string {
+    const { spec } = this.state.classOf(job);
+    const { tags, mode } = spec.placement;
+    const accepting = this.up.filter((node) => acceptsJob(node, spec));
+    if (accepting.length === 0) return `the type ${spec.jobType}`;
+    if (accepting.every((node) => lacksLargeValues(node, spec))) return `large_values for the type ${spec.jobType}`;
+    if (accepting.some((node) => matchesTags(node, spec.placement))) return `a suitable node for the type ${spec.jobType}`;
+    return tags.length === 1 ? `the tag ${tags[0]}` : `${mode} of the tags ${tags.toSorted().join(", ")}`;
+  }
+}
+
+function exampleOf(state: State, job: number): RunsWithoutNode["example"] {
+  const reason = (blockersOf(state, job).find(({ kind }) => kind === "placement") ?? jobWaitsFor(state, job))?.text;
+  if (reason === undefined) return undefined;
+  const { jobId } = definitionOf(state, job);
+  const advice = leftoverAdvice(jobId, reason);
+  return { jobId, reason, ...(advice && { advice }) };
+}
+
+// Finds the queues whose runs hold the slots that other runs wait for in vain. A backlog that moves is no news, however long it is.
+
+type Standstill = { readonly progress: number; readonly sinceMs: number };
+
+/** One leader's memory of since when each group of waiting runs has started none. */
+export class FullSlotWatch {
+  private readonly state: State;
+  private standstills = new Map<object, Standstill>();
+
+  constructor(state: State) {
+    this.state = state;
+  }
+
+  /** For each set of nodes whose slots are stuck, returns the queue that holds the most of them. */
+  look({ nowMs, monotonicMs, slotWaits }: WaitSample): SlotHolder[] {
+    const before = this.standstills;
+    const waiting = new Map<object, RunNeeds>();
+    this.standstills = new Map();
+    for (const { group, progress, needs } of slotWaits) {
+      const known = before.get(group);
+      const sinceMs = known?.progress === progress ? known.sinceMs : monotonicMs;
+      this.standstills.set(group, { progress, sinceMs });
+      if (monotonicMs - sinceMs >= healthLimits.stuckMs) waiting.set(group, needs);
+    }
+    const full = new Map<string, readonly number[]>();
+    for (const needs of waiting.values()) {
+      const nodes = eligibleNodes(this.state, needs).map((node) => withFreedSlots(this.state, node));
+      const sessions = nodes.map(({ session }) => session);
+      if (nodes.every(({ running, slots }) => running >= slots)) full.set(sessions.join(), sessions);
+    }
+    if (full.size === 0) return [];
+    const rows = rowsBySession(this.state.live);
+    const rowsOf = (session: number): number[] => rows.get(session) ?? [];
+    return [...full.values()].flatMap((sessions) => this.holderOf(sessions.flatMap(rowsOf), nowMs) ?? []).sort((a, b) => b.held - a.held);
+  }
+
+  /** Returns undefined if one of these attempts began lately, since a slot came free for it. An alert needs none. */
+  private holderOf(rows: readonly number[], nowMs: number): SlotHolder | undefined {
+    const { state } = this;
+    const held = new Map<string, number>();
+    let total = 0;
+    for (const row of rows) {
+      const job = state.live.job[row] as number;
+      if (state.alerts.rows.has(job)) continue;
+      if (nowMs - (state.live.startedAtMs[row] as number) < healthLimits.stuckMs) return undefined;
+      const { name } = state.classOf(job).queue;
+      held.set(name, (held.get(name) ?? 0) + 1);
+      total++;
+    }
+    const [largest] = [...held].sort(([, one], [, other]) => other - one);
+    return largest && { queue: largest[0], held: largest[1], total };
+  }
 }

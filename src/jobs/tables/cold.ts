@@ -170,7 +170,7 @@ export const coldKeys = {
   parent: (job: number): string => `parent/${hex(job, 8)}`,
   copies: "copy/",
   copy: (job: number): string => `copy/${hex(job, 8)}`,
-  /** From state version 5 (setting-room.ts, gone-workers.ts). */
+  /** From state version 5 (tables/settings.ts, gone-workers.ts). */
   settings: "setting/",
   setting: (name: string): string => `setting/${name}`,
   goneWorkers: "gone/",

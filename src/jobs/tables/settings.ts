@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
 import { OWN, type Groups, type NamespaceQuota, type QueueSettings, type StoredHalt } from "./groups.ts";
 import type { NodeOffer, NodeRegistry } from "./nodes.ts";
-import { isStoredApart, resumeRoomOf, roomOf, SHARED_ROOM } from "./setting-room.ts";
+import { ownerOf } from "../../definition/queues.ts";
 
 export const settingNames = {
   queue: (name: string): string => `queue/${name}`,
@@ -46,7 +46,7 @@ export const settingNames = {
   lostRecords: "lost-records",
   /** Set when a restored cluster is paused after being active, to tell this pause from the pause that follows a restore (lineage.ts). */
   activeBranch: "active-branch",
-  /** When an upgrade from state version 4 began to store the keys of outbox rows for all callers (outbox-rows.ts). */
+  /** When an upgrade from state version 4 began to store the keys of outbox rows for all callers (results/outcome.ts). */
   sharedKeysSince: "shared-keys-since",
   /** The newest generation of keys that records a copy of a call (call-copies.ts). */
   copiedCalls: "copied-calls",
@@ -220,4 +220,39 @@ function resumedText(atMs: number): string {
 /** Returns 0 if the value isn't a resume record. */
 function resumedIn(value: unknown): number {
   return ((value ?? {}) as { readonly resumedAtMs?: number }).resumedAtMs ?? 0;
+}
+
+// Divides the room for settings, from state version 5 on. What keeps the cluster safe always fits, and a namespace has room of its own.
+
+/** Settings with the same `name` share `max` places. */
+type SettingRoom = { readonly name: string; readonly max: number; readonly refusal: string };
+
+export const SHARED_ROOM = "shared";
+
+/** Returns undefined for a setting that always fits: an operator's pause or drain, or what the cluster keeps for itself. */
+export function roomOf(name: string): SettingRoom | undefined {
+  const [kind, target = ""] = name.split("/");
+  if ((kind === "queue" || kind === "halt") && target.startsWith(OWN)) {
+    const owner = ownerOf(target.slice(OWN.length));
+    const [done, way] = kind === "queue" ? ["set limits on", "reset"] : ["paused", "resume"];
+    const refusal = `${owner} has ${done} ${limits.ownQueuesMax} queues; ${way} some, and use a concurrency key for each customer`;
+    return { name: `${kind} ${owner}`, max: limits.ownQueuesMax, refusal };
+  }
+  if (kind !== "queue" && kind !== "namespace") return undefined;
+  const refusal = `${limits.settingsMax} queues and namespaces have settings; reset some, and use a concurrency key for each customer`;
+  return { name: SHARED_ROOM, max: limits.settingsMax, refusal };
+}
+
+export function isOperatorsHalt(name: string): boolean {
+  return /^(?:pause$|drain\/|halt\/)/.test(name) && roomOf(name) === undefined;
+}
+
+/** Resume times compete only with those of the same owner. `queue` is the name of a `QueueRow`. */
+function resumeRoomOf(queue: string): string {
+  return queue.startsWith(OWN) ? (ownerOf(queue.slice(OWN.length)) as string) : "";
+}
+
+/** Whether the setting is a cold row. There can be many of these, or they can be large, and the rest is rewritten in every checkpoint. */
+function isStoredApart(name: string): boolean {
+  return /^(?:(?:queue|halt|drain|namespace)\/|(?:scoped-)?types$|lost-records$)/.test(name);
 }

@@ -9,7 +9,7 @@ import { copyProblem, lacksCopy } from "../everynode.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";

@@ -1,9 +1,10 @@
 // The filters and sort orders of lists.
 
-import type { HistoryRow } from "../history.ts";
-import type { endings } from "../history.ts";
+import type { endings, HistoryRow } from "../history.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
-import type { CountedStatus } from "../places.ts";
+import type { CountedStatus, ListedStatus } from "../places.ts";
+import type { OperationAction, OperationFields } from "../tables/operations.ts";
+import type { CancelEffects } from "../../definition/actions.ts";
 
 export const jobSorts = ["name", "-name", "next_run", "-next_run", "time", "-time"] as const;
 export const runSorts = ["duration", "-duration"] as const;
@@ -83,3 +84,33 @@ export type ExecutionFilter = ByJob & {
 export type ByJob = Pick<JobFilter, "namespaces" | "label" | "moreLabels" | "search" | "byWords" | "isWide" | "payloadsIn"> & {
   readonly definitionsIn?: readonly string[] | undefined;
 };
+
+// Queries that scan a whole list instead of a page. An answer covers one part of the list, and has a cursor if more remains.
+
+type Continued = { readonly cursor?: string | undefined };
+
+export type SurveyQuestion = Continued &
+  (
+    | { readonly kind: "job_counts"; readonly filter: JobFilter; readonly byStatus?: "unfinished" | "all" }
+    | { readonly kind: "execution_counts"; readonly filter: ExecutionFilter }
+    | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
+    | ({ readonly kind: "operation_preview"; readonly action: OperationAction } & Pick<
+        OperationFields,
+        "select" | "steps" | "force" | "hasLargeValues" | "dependants" | "final"
+      >)
+  );
+
+export type StatusCounts = Partial<Record<ListedStatus, number>>;
+type Counted<Name extends string> = { readonly counts: Readonly<Record<"total" | Name, number>> };
+
+export type SurveyAnswer = Continued &
+  (
+    | ({ readonly kind: "job_counts" } & Counted<"finished" | "paused" | "failed" | "unknown"> & {
+          readonly byStatus?: StatusCounts | undefined;
+        })
+    | ({ readonly kind: "execution_counts" } & Counted<"failed">)
+    | { readonly kind: "suggestions"; readonly values: readonly string[]; readonly isMore: boolean }
+    | ({ readonly kind: "operation_preview"; readonly sample: readonly string[]; readonly effects?: CancelEffects } & Counted<
+        "refused" | "paused" | "managed"
+      >)
+  );

@@ -5,7 +5,7 @@ import { utf8Text } from "../../base/bytes.ts";
 import { executionId, tokenText } from "../../base/token.ts";
 import { countedAttempts, uncountedAttempts } from "../steps.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { findDeleted } from "../tables/deletedrows.ts";
+import { findDeleted } from "../tables/job-ids.ts";
 import { managerOf } from "../tables/managedrows.ts";
 import { runCountOf } from "../tables/runcounts.ts";
 import { decodeDefinition, specOf } from "../definition.ts";

@@ -3,11 +3,10 @@
 import type { StepFault } from "../../definition/steps.ts";
 import { executionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
-import { byDeadline, childId, isWorkflow, pendingWaits, timelineStep } from "../waits.ts";
+import { byDeadline, childId, currentFault, isWorkflow, logOf, pendingWaits, stepsObstacle, timelineStep } from "../steps.ts";
 import type { Rights } from "../access.ts";
 import { durableMax } from "../capacity.ts";
 import type { State } from "../state.ts";
-import { currentFault, logOf, stepsObstacle } from "../steps.ts";
 import type { Space } from "../tables/groups.ts";
 import { lastStep } from "../tables/steplogs.ts";
 import type { WaitingFor } from "../views.ts";

@@ -3,7 +3,7 @@
 import { advice } from "../../base/values.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
-import { isOver } from "../apply/dependencies.ts";
+import { isOver } from "../apply/chains.ts";
 import { lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { endFor } from "../spans.ts";
@@ -12,7 +12,7 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/linkrows.ts";
+import type { Edge } from "../tables/links.ts";
 import type { ExecutionViewStatus, WaitingFor } from "../views.ts";
 import type { AwaitedRunView, UpstreamView } from "./chainviews.ts";
 

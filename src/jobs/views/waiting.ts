@@ -12,8 +12,8 @@ import {
   isFull,
   isOnHold,
   lacksDefaultTemplate,
-  needsOf,
   mayRun,
+  needsOf,
   placeable,
   queueObstacle,
   requiredAbilities,
@@ -34,7 +34,6 @@ import type { StoredHalt } from "../tables/groups.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { Blocker, WaitingFor, WaitReason } from "../views.ts";
-import { otherNodeWait } from "./last-attempts.ts";
 import { listedNodes } from "./nodes.ts";
 import { podWait } from "./pods.ts";
 import { waitsForUpstream } from "./upstreams.ts";
@@ -301,4 +300,17 @@ function needText({ cpuMilli, memoryMib }: ResourcesSpec = { cpuMilli: 0, memory
 
 function sumOf(nodes: readonly NodeRow[], of: (node: NodeRow) => number): number {
   return nodes.reduce((sum, node) => sum + of(node), 0);
+}
+
+// Explains why one of a run's last attempts passes up a free slot (H57g).
+
+/** `eligible` are the nodes that could run it. Which of them keep failing other runs is known only to the leader. */
+function otherNodeWait(state: State, slot: number, needs: RunNeeds, eligible: () => readonly NodeRow[]): WaitingFor | undefined {
+  const avoided = state.failedNodes.avoidedBy(slot) && state.failedNodes.of(slot)?.nodes;
+  if (avoided === undefined) return undefined;
+  const { failed = [], others = [] } = Object.groupBy(eligible(), ({ number }) => (avoided.includes(number) ? "failed" : "others"));
+  if (failed.length === 0 || others.length === 0) return undefined;
+  const job = state.live.job[slot] as number;
+  if (others.every((node) => hasRoomForJob(state, node, job, needs))) return undefined;
+  return { reason: "slot", text: `waits for a slot on another node: it has failed on ${failed.map(({ id }) => id).join(", ")}` };
 }

@@ -13,7 +13,7 @@ import { invalid } from "../errors.ts";
 import { checkedToken, serverUrls } from "../settings.ts";
 import type { ConnectOptions } from "../types.ts";
 import { httpTransport } from "./http.ts";
-import { withStreams } from "./streaming.ts";
+import { withStreams } from "./stream.ts";
 
 export function findCluster(options: ConnectOptions, env: Env): Pick<CallerOptions, "servers" | "token" | "transport"> {
   if (options.node !== undefined) {

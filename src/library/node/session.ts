@@ -18,7 +18,6 @@ import type { HostHandler } from "../handlers.ts";
 import { API, readJson, type ClusterLink } from "../link.ts";
 import { sentStep, takenVerdict } from "../../protocol/take-steps.ts";
 import type { LightTypes } from "./light-types.ts";
-import { Trickle } from "./trickle.ts";
 import { TakenRun, type AttemptReport, type TakenStep } from "./attempt.ts";
 import { isGatewayRefusal } from "../../client/failure.ts";
 
@@ -374,4 +373,23 @@ function isBare({ output, checkpoint, result, error, warning, sleep, seen, curre
 /** Compares decimal tokens, which can be too large for a number. */
 function isNewer(token: string, than: string): boolean {
   return token.length === than.length ? token > than : token.length > than.length;
+}
+
+// Tells whether a worker's jobs come often but singly. Only then is it worth keeping a call with results open: batches share their requests
+// anyway, and a quiet worker should learn at once that its results are stored.
+
+class Trickle {
+  private streak = 0;
+  private lastAtMs = Number.NEGATIVE_INFINITY;
+
+  /** A response has brought `count` attempts. */
+  note(count: number, nowMs: number): void {
+    const fits = count <= libraryLimits.keepOpenAttemptsMax && nowMs - this.lastAtMs <= libraryLimits.keepOpenMs;
+    this.streak = fits ? this.streak + 1 : 0;
+    this.lastAtMs = nowMs;
+  }
+
+  isSteady(nowMs: number): boolean {
+    return this.streak >= libraryLimits.keepOpenStreak && nowMs - this.lastAtMs <= libraryLimits.keepOpenMs;
+  }
 }

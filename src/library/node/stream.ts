@@ -2,12 +2,12 @@
 
 import type { Socket } from "node:net";
 import WebSocket from "ws";
-import { USER_AGENT } from "../../base/user-agent.ts";
-import { TransportError, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
+import { USER_AGENT } from "../../base/version.ts";
+import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";
 import { streamLimits } from "../../limits/stream.ts";
-import { areStreamHeaders, readStreamMessage, STREAM_PATH, streamMessage } from "../../protocol/stream.ts";
+import { areStreamHeaders, mayUseStream, readStreamMessage, STREAM_PATH, streamMessage } from "../../protocol/stream.ts";
 import type { System, Timer } from "../../system.ts";
 import { abortsOf, bufferedResponse } from "./requests.ts";
 
@@ -22,7 +22,7 @@ type OpenRequest = {
   reject(error: TransportError): void;
 };
 
-export class MemberStream {
+class MemberStream {
   readonly options: StreamOptions;
   /** A retired stream takes no more requests, and closes after the last response. */
   state: "opening" | "open" | "retired" | "refused" = "opening";
@@ -145,4 +145,45 @@ export class MemberStream {
     for (const id of this.open.keys()) this.fail(id, error);
     this.webSocket.terminate();
   }
+}
+
+// Sends a busy caller's requests over a stream. Any request can go over HTTP instead, and does until the stream is open.
+
+type Member = { stream: MemberStream | undefined; requests: number; refusedAtMs: number };
+
+export function withStreams(http: Transport, ca: string | undefined, system: System): Transport {
+  const members = new Map<string, Member>();
+  const retired = new Set<MemberStream>();
+  const streamFor = ({ server, headers: { authorization = "" } }: TransportRequest): MemberStream | undefined => {
+    const member = members.get(server) ?? { stream: undefined, requests: 0, refusedAtMs: Number.NEGATIVE_INFINITY };
+    members.set(server, member);
+    const { stream } = member;
+    if (stream?.state === "opening" || (stream?.state === "open" && stream.options.authorization === authorization)) return stream;
+    if (stream !== undefined) {
+      if (stream.state === "refused") member.refusedAtMs = system.monotonicMs();
+      for (const each of retired) if (each.isClosed) retired.delete(each);
+      retired.add(stream);
+      stream.retire();
+      [member.stream, member.requests] = [undefined, 0];
+    }
+    const mayUpgrade = system.monotonicMs() - member.refusedAtMs >= streamLimits.upgradePauseMs;
+    if (++member.requests >= streamLimits.requestsBeforeUpgrade && mayUpgrade) {
+      member.stream = new MemberStream({ server, authorization, ca }, system);
+    }
+    return undefined;
+  };
+  return {
+    send(request) {
+      const stream = fitsStream(request) ? streamFor(request) : undefined;
+      return stream?.hasRoom === true ? stream.send(request) : http.send(request);
+    },
+    close() {
+      for (const stream of [...retired, ...[...members.values()].map((member) => member.stream)]) stream?.close();
+      return http.close();
+    },
+  };
+}
+
+function fitsStream({ method, path, body = "", signal }: TransportRequest): boolean {
+  return method === "POST" && signal?.aborted !== true && mayUseStream(path) && Buffer.byteLength(body) <= streamLimits.bodyMaxBytes;
 }

@@ -1,7 +1,7 @@
 // Implements `work`: checks its options, and connects the process's signals to the session.
 
 import { hostname } from "node:os";
-import { durationMsOf } from "../../base/duration-option.ts";
+import { durationMsOf } from "../../base/duration.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";
 import { checkNames, invalid } from "../errors.ts";
@@ -11,8 +11,8 @@ import { settingsIn } from "../ignored-settings.ts";
 import type { ClusterLink } from "../link.ts";
 import type { AroundHook, JobDefinition, WorkOptions } from "../types.ts";
 import { processLightTypes } from "./light-types.ts";
-import { ProcessWorkers } from "./process-workers.ts";
 import { TakeSession, type TakeSettings } from "./session.ts";
+import type { System } from "../../system.ts";
 
 const OPTIONS: readonly (keyof WorkOptions)[] = ["concurrency", "around", "signal", "grace", "lostAfter", "name", "tags", "namespaces"];
 /** Signals this close together count as one, because `npm start` forwards a Ctrl-C that the process has already received. */
@@ -81,4 +81,89 @@ export function workSettings(link: ClusterLink, jobs: readonly JobDefinition[], 
   const description = { instance, types: Object.keys(handlers), slots, tags, namespaces, lost_after: `${lostAfterMs}ms` };
   const graceMs = durationMsOf(options.grace ?? limits.workerGraceMs, "grace");
   return { name, description, handlers, lostAfterMs, graceMs, comparesSettings: jobs.some((job) => settingsIn(job.options).length > 0) };
+}
+
+// What the workers of one process share: their names, and one listener for each stop signal. It is kept on `globalThis`, because a bundler
+// or a hot reload can load this module several times.
+
+type ProcessWorker = {
+  readonly name: string;
+  /** The servers that it calls. */
+  readonly cluster: string;
+  readonly types: readonly string[];
+  /** Its namespaces and tags. */
+  readonly scope: string;
+};
+type SignalTarget = { readonly isSignalled: boolean; stop(): void; isAwaited(): boolean };
+type Signals = Pick<NodeJS.EventEmitter, "on" | "off" | "listenerCount"> & Pick<NodeJS.Process, "kill" | "pid">;
+
+const SIGNALS = ["SIGTERM", "SIGINT"];
+const NAME_MAX_CHARS = 63;
+
+export class ProcessWorkers {
+  readonly running = new Set<ProcessWorker>();
+  private readonly process: Signals;
+  private readonly targets = new Set<SignalTarget>();
+  /** The signal that only the workers have heard, and those workers. */
+  private swallowed: { readonly signal: string; readonly targets: readonly SignalTarget[] } | undefined;
+  private readonly justRemoved = new Set<unknown>();
+
+  constructor(process: Signals) {
+    this.process = process;
+  }
+
+  /** The first worker keeps its name, and later ones add ".2", ".3" and so on. With "-2", it could be another replica's name. */
+  freeName(wanted: string, cluster: string): string {
+    const taken = new Set([...this.running].filter((other) => other.cluster === cluster).map(({ name }) => name));
+    let name = wanted;
+    for (let number = 2; taken.has(name); number++) name = `${wanted.slice(0, NAME_MAX_CHARS - `.${number}`.length)}.${number}`;
+    return name;
+  }
+
+  sharedTypes({ cluster, scope, types }: ProcessWorker): string[] {
+    const rivals = [...this.running].filter((other) => other.cluster === cluster && other.scope === scope);
+    return types.filter((type) => rivals.some((other) => other.types.includes(type)));
+  }
+
+  listen(target: SignalTarget): void {
+    if (this.targets.add(target).size === 1) this.setListeners("on");
+  }
+
+  /** Listening keeps a signal from ending the process. If the program can't have noticed the signal at all, this raises it again. */
+  stopListening(target: SignalTarget, system: Pick<System, "after">): void {
+    if (!this.targets.delete(target) || this.targets.size > 0) return;
+    this.setListeners("off");
+    const { swallowed, process } = this;
+    this.swallowed = undefined;
+    if (swallowed === undefined) return;
+    const timer = system.after(libraryLimits.resignalMs, () => {
+      const isNoticed = process.listenerCount(swallowed.signal) > 0 || swallowed.targets.some((each) => each.isAwaited());
+      if (!isNoticed) process.kill(process.pid, swallowed.signal);
+    });
+    timer.unref?.();
+  }
+
+  private setListeners(method: "on" | "off"): void {
+    this.process[method]("removeListener", this.onRemoved);
+    for (const signal of SIGNALS) this.process[method](signal, this.onSignal);
+  }
+
+  /** A `once` listener that comes before ours is already gone when ours is called. */
+  private readonly onRemoved = (event: unknown): void => {
+    this.justRemoved.add(event);
+    queueMicrotask(() => this.justRemoved.delete(event));
+  };
+
+  /** `signal` is missing if the program itself called `process.emit("SIGINT")`, which would never have ended it. */
+  private readonly onSignal = (signal?: string): void => {
+    const isHeard = signal === undefined || this.justRemoved.has(signal) || this.process.listenerCount(signal) > 1;
+    const targets = [...this.targets];
+    // Only the first signal decides, because it uses up a `once` listener.
+    if (!targets.some((each) => each.isSignalled)) this.swallowed = isHeard ? undefined : { signal, targets };
+    for (const target of targets) target.stop();
+  };
+}
+
+export function processWorkers(): ProcessWorkers {
+  return ((globalThis as Record<symbol, ProcessWorkers | undefined>)[Symbol.for("pawl.workers.1")] ??= new ProcessWorkers(process));
 }

@@ -7,9 +7,7 @@ import { ignoreErrors } from "../../base/fallbacks.ts";
 import { folderOf } from "../copies/shared-object.ts";
 import { sealed, unsealed } from "../quarantine.ts";
 import { listBackups, objectsOf } from "./catalog.ts";
-import { parseName } from "./names.ts";
-import { StoreRefusals } from "./refusals.ts";
-import { ArchivedError, writeFile, type BackupStore } from "./store.ts";
+import { ArchivedError, parseName, StoreRefusals, writeFile, type BackupStore } from "./store.ts";
 
 const SUFFIX = ".list";
 

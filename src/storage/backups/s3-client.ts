@@ -3,20 +3,19 @@
 
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
-import type { XmlElement } from "@rgrove/parse-xml";
+import { parseXml, XmlElement } from "@rgrove/parse-xml";
 import { AwsV4Signer } from "aws4fetch";
 import { errors, request, type Dispatcher } from "undici";
-import { backoffMs } from "../../base/backoff.ts";
+import { backoffMs, retryAfterMs } from "../../base/backoff.ts";
 import { parseEndpoint, type S3Access, type S3Credentials } from "../../base/backup-address.ts";
-import { PawlError } from "../../base/errors.ts";
-import { serviceDispatcher, type ServiceOptions } from "../../base/outgoing-http.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
+import { firstBytes, isUnknownAuthority, serviceDispatcher, type ServiceOptions } from "../../base/outgoing-http.ts";
 import { pause } from "../../base/pause.ts";
-import { retryAfterMs } from "../../base/retry-after.ts";
-import { USER_AGENT } from "../../base/user-agent.ts";
+import { USER_AGENT } from "../../base/version.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
-import { TransientError, connectionError, refusalError } from "./s3-errors.ts";
-import { childText, xmlIn } from "./s3-xml.ts";
+import { ArchivedError, DeniedError } from "./store.ts";
+import { orElse } from "../../base/values.ts";
 
 export type StoreOptions = S3Access & {
   readonly system: System;
@@ -186,4 +185,85 @@ function* slices(bytes: Uint8Array, size: number): Generator<Uint8Array> {
 
 function encode(text: string): string {
   return encodeURIComponent(text).replaceAll(/[!'()*]/g, (char) => `%${Buffer.from(char).toString("hex").toUpperCase()}`);
+}
+
+// Turns a failed S3 request into an error that keeps the server's own explanation, and says whether a retry can help.
+
+type S3Refusal = {
+  readonly status: number;
+  readonly xml: XmlElement | undefined;
+  /** The bucket's region, if the server names another than the request did. */
+  readonly region?: string | undefined;
+  readonly retryAfterMs?: number;
+};
+
+class TransientError extends PawlError {
+  readonly retryAfterMs: number;
+
+  constructor(message: string, retryAfterMs: number, cause?: unknown) {
+    super("unavailable", message, { cause });
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+const DETAIL_MAX_CHARS = 600;
+const hints: ReadonlyMap<string, string> = new Map([
+  ["AccessDenied", "check the access key's permissions"],
+  ["InvalidAccessKeyId", "check the access key and the endpoint"],
+  ["SignatureDoesNotMatch", "check the secret key"],
+  ["RequestTimeTooSkewed", "check this machine's clock"],
+  ["PermanentRedirect", "check the region"],
+  ["NoSuchBucket", "check the bucket's name, or create it"],
+  ["InvalidObjectState", "restore the file from its archive first"],
+]);
+const READ_DENIED = "check the access key's permissions. It also needs s3:ListBucket, or S3 reports a missing file like this";
+/** These come with a status in the 400s, but blame the link or another request. */
+const TRANSIENT = /^(?:RequestTimeout|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|OperationAborted|SlowDown)$/;
+
+export function refusalError(action: string, { status, xml, region, retryAfterMs = 0 }: S3Refusal): PawlError {
+  const name = childText(xml, "Code");
+  const detail = childText(xml, "Message").trim().replace(/\.$/, "");
+  const reason = printable(`${name || `HTTP status ${status}`}${detail && `: ${detail}`}`);
+  const usual = name === "AccessDenied" && action.startsWith("read ") ? READ_DENIED : hints.get(name);
+  const hint = region === undefined ? usual : `the bucket's region is ${printable(region)}, so set --region or AWS_REGION`;
+  const message = `can't ${action}: ${reason}${hint === undefined ? "" : `; ${hint}`}`;
+  if (name === "InvalidObjectState") return new ArchivedError("config", message);
+  if (name === "AccessDenied") return new DeniedError("config", message);
+  if (status === 404) return new PawlError("not_found", message);
+  if (status === 501) return new DeniedError("unavailable", message);
+  // Completing an upload can fail after the status 200 was sent.
+  const isTransient = status < 300 || status === 408 || status === 429 || status >= 500 || TRANSIENT.test(name);
+  return isTransient ? new TransientError(message, retryAfterMs) : new PawlError("config", message);
+}
+
+/** `caAdvice` says how to trust a private CA, which differs between a node and a command. */
+function connectionError(action: string, origin: string, error: unknown, caAdvice = "trust its CA"): PawlError {
+  if (error instanceof PawlError) return error;
+  const reason = messageOf(error instanceof AggregateError ? error.errors[0] : error);
+  const failed = (why: string): string => `can't ${action} at ${origin} (${why})`;
+  if (error instanceof Error && isUnknownAuthority(error)) {
+    return new PawlError("unavailable", `${failed("its certificate isn't from a trusted CA")}; ${caAdvice}`, { cause: error });
+  }
+  return new TransientError(failed(/wrong version number|packet length too long/.test(reason) ? "it doesn't use TLS" : reason), 0, error);
+}
+
+function printable(text: string): string {
+  return text.replaceAll(/\p{Cc}/gu, " ").slice(0, DETAIL_MAX_CHARS);
+}
+
+// Reads the XML in S3's responses.
+
+/** Returns undefined if the body is empty, too large or not XML. */
+async function xmlIn(body: AsyncIterable<Uint8Array>): Promise<XmlElement | undefined> {
+  const bytes = await firstBytes(body, storeLimits.s3XmlMaxBytes + 1);
+  if (bytes.length > storeLimits.s3XmlMaxBytes) return undefined;
+  return orElse(() => parseXml(bytes.toString().trim()).root ?? undefined, undefined);
+}
+
+export function childrenOf(parent: XmlElement | undefined, name: string): XmlElement[] {
+  return (parent?.children ?? []).filter((child): child is XmlElement => child instanceof XmlElement && child.name === name);
+}
+
+export function childText(parent: XmlElement | undefined, name: string): string {
+  return childrenOf(parent, name)[0]?.text ?? "";
 }

@@ -11,12 +11,21 @@ import { framesIn } from "../bodies/bodyframe.ts";
 import { folderOf, ObjectDigest, parseObjectName, readObject } from "../copies/shared-object.ts";
 import { listBackups, type StoredBackup } from "./catalog.ts";
 import { untilListed } from "./latest.ts";
-import { ENDED_SUFFIX, expiryOf, markerName } from "./names.ts";
+import {
+  ArchivedError,
+  ENDED_SUFFIX,
+  expiryOf,
+  markerName,
+  StoreRefusals,
+  writeFile,
+  WrittenBytes,
+  type BackupStore,
+  type FileTerms,
+  type StoreFile,
+  type StoreUpload,
+} from "./store.ts";
 import { listedObjects } from "./object-lists.ts";
-import { WrittenBytes } from "./read-back.ts";
-import { StoreRefusals } from "./refusals.ts";
-import { renewBeforeMs } from "./renewal.ts";
-import { ArchivedError, writeFile, type BackupStore, type StoreFile, type StoreUpload } from "./store.ts";
+import { DAY_MS } from "../../base/duration.ts";
 
 /** The digests of objects, by the stamps of this member's segments. It saves reading them all for each backup. */
 export type KnownDigests = Map<string, string>;
@@ -60,7 +69,7 @@ export class Sharing {
     await this.mark(this.marker, "A backup is in progress.\n");
     const backups = (await listBackups(this.store)).filter(({ clusterId }) => clusterId === bodies.clusterId);
     const [files, last, freshFromMs] = [await this.files(), await this.lastObjects(backups), await this.freshFromMs(this.marker, backups)];
-    // The deletion of any other object may be on its way (unshared.ts).
+    // The deletion of any other object may be on its way (backups/scheduled.ts).
     const unpruned = [...files.keys()].filter((name) => (parseObjectName(name)?.index ?? 0) > (backups[0]?.index ?? 0));
     this.reusable = new Map([...unpruned, ...last.map(({ name }) => name)].map((name) => [parseObjectName(name)?.digest, name]));
     const due = Math.ceil(last.length / storeLimits.rereadBackups);
@@ -183,4 +192,18 @@ export class Sharing {
     }
     return digest.fileName();
   }
+}
+
+// Decides when a shared object is uploaded again. A bucket counts a file's expiry and its Object Lock from its upload, so an object would
+// otherwise expire, or lose its lock, long before the backups that need it (H32).
+
+/**
+ * Objects that were uploaded before the returned time are due. `terms` are those of a new file beside them, and `keptForMs` is how long a
+ * new backup will probably be kept.
+ */
+function renewBeforeMs({ writtenAtMs, expiresAtMs, lockedUntilMs }: FileTerms, keptForMs: number): number {
+  // S3 rounds an expiry up to midnight.
+  const lifeMs = expiresAtMs === undefined ? Infinity : Math.floor((expiresAtMs - writtenAtMs) / DAY_MS) * DAY_MS;
+  const lockMs = lockedUntilMs === undefined ? Infinity : lockedUntilMs - writtenAtMs;
+  return writtenAtMs - Math.max(0, Math.min(lockMs / 2, lifeMs / 2, lifeMs - keptForMs));
 }

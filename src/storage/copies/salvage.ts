@@ -2,16 +2,15 @@
 // gives damage valid checksums, and its iterators skip good rows behind a bad key or index. Filters and indexes aren't copied, so damage
 // to them loses nothing. Whether a row was lost shows when the copy is checked.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { Disk, KvOp } from "../disk.ts";
 import { correctBit, masked, shifted } from "../disk/crc32c.ts";
-import { currentManifest, hasRows, WRITE_AHEAD_FILE } from "../disk/folder-check.ts";
+import { correctRecords, currentManifest, hasRows, WRITE_AHEAD_FILE } from "../disk/folder-check.ts";
 import { tablesIn } from "../disk/manifest.ts";
-import { correctRecords } from "../disk/record-checks.ts";
 import * as format from "../disk/table-format.ts";
 import { isLogSegment } from "../log/logsegments.ts";
 import { unsealed } from "../quarantine.ts";
@@ -20,6 +19,9 @@ import { APART } from "../state/coldrows.ts";
 import { correctValues } from "../state/value-repair.ts";
 import { sync } from "./aside.ts";
 import { written } from "./statestage.ts";
+import { ledgerOf } from "./row-ledger.ts";
+import { openLog } from "../log.ts";
+import { openState, stateName } from "../state.ts";
 
 /** Copies the database `name` from the folder `from` to the folder `to`, which is that of `disk`. */
 export async function salvage(name: string, from: string, to: string, disk: Disk): Promise<void> {
@@ -129,4 +131,43 @@ function* scannedBlocks(file: Buffer): Generator<format.BlockHandle, void> {
 function isSound(op: KvOp): boolean {
   if (!("put" in op) || op.put.startsWith(APART)) return true;
   return orElse(() => (op.put.startsWith("c/") ? checkValue(op.put, op.value) : unsealed(STORE, op.put, op.value), true), false);
+}
+
+// Rebuilds a stopped node's log and state in the folder `rebuilt/`, and swaps them in. Until the swap, the old ones are only read.
+
+export function rebuiltIn(dataDir: string): string {
+  return join(dataDir, "rebuilt");
+}
+
+/** `copy` is the disk in `rebuiltIn(dataDir)`. Returns whether rows differ from the checkpoint, which in the copy then accepts them. */
+export async function rebuild(dataDir: string, databases: readonly string[], copy: Disk): Promise<boolean> {
+  for (const name of databases.filter(isLogSegment)) await salvage(name, dataDir, rebuiltIn(dataDir), copy);
+  const log = await openLog(copy);
+  await log.close();
+  const name = stateName(log.stateNumber);
+  if (!databases.includes(name)) throw new PawlError("quarantined", `${join(dataDir, name)} is missing`);
+  await salvage(name, dataDir, rebuiltIn(dataDir), copy);
+  const kv = await openState(copy, log.stateNumber);
+  const ledger = await ledgerOf(kv);
+  const rowsDiffer = ledger.newest() !== undefined && !ledger.matches();
+  if (rowsDiffer) await written(kv, ledger.acceptance());
+  await kv.close();
+  return rowsDiffer;
+}
+
+/** Moves the old databases to `aside`, and the rebuilt ones into their place. After a crash, it can be repeated. */
+export async function swapRebuilt(dataDir: string, aside: string): Promise<void> {
+  const [rebuilt, kept] = [rebuiltIn(dataDir), join(dataDir, aside)];
+  if (!existsSync(rebuilt)) return;
+  mkdirSync(kept, { recursive: true, mode: 0o700 });
+  for (const name of readdirSync(rebuilt)) {
+    if (existsSync(join(dataDir, name))) renameSync(join(dataDir, name), join(kept, name));
+    renameSync(join(rebuilt, name), join(dataDir, name));
+  }
+  await sync([kept, rebuilt, dataDir]);
+  discardRebuilt(dataDir);
+}
+
+export function discardRebuilt(dataDir: string): void {
+  rmSync(rebuiltIn(dataDir), { recursive: true, force: true });
 }

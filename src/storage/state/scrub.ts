@@ -17,7 +17,7 @@ import { BESIDE } from "./installmark.ts";
 import { quarantined, sealIn, unsealed } from "../quarantine.ts";
 import type { KvOp } from "../disk.ts";
 import type { RaftLog } from "../log.ts";
-import type { ScrubNote } from "../scrub-note.ts";
+import type { ScrubNote } from "../file-scrub.ts";
 import type { Follower, StateStore } from "../state.ts";
 
 const COLD = "x/";

@@ -4,14 +4,15 @@
 
 import type { RunContext, RunOutcome } from "../executor.ts";
 import { limits } from "../../limits.ts";
-import { resultOmitted, RESULT_SOURCE_MAX_BYTES } from "../../handler/values.ts";
+import { RESULT_SOURCE_MAX_BYTES, resultOmitted } from "../../handler/values.ts";
 import type { RunFiles } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
 import { keepingWarning } from "../exit-codes.ts";
-import { ProgressSaver, resultIn, checkpointFileText } from "../output/job-files.ts";
-import { createTar, firstFileIn, type ArchivedFile } from "./archive.ts";
+import { checkpointFileText, ProgressSaver, resultIn, type WrittenText } from "../output/job-files.ts";
 import { EngineError, type Engine } from "./engine.ts";
 import { reasonOf } from "./failures.ts";
+import { buffer } from "node:stream/consumers";
+import type { Header } from "tar-stream";
 
 const FOLDER = ".pawl";
 const RESULT = `/${FOLDER}/result`;
@@ -96,4 +97,45 @@ export class ContainerFiles {
 
 function stampOf(found: ArchivedFile | undefined): string {
   return JSON.stringify(found);
+}
+
+// Packs and reads the tar archives in which files are copied into and out of a container.
+// (A1) A container's files are untrusted, so a file's size is checked against the limit before the file is read.
+
+/** An entry without `text` is a directory. */
+type ArchiveEntry = { readonly name: string; readonly mode: number; readonly text?: string };
+
+/** `changed` is a stamp (mtime and size) for detecting that the file was rewritten. */
+type ArchivedFile = { readonly written: WrittenText; readonly changed: string };
+
+export async function createTar(entries: readonly ArchiveEntry[]): Promise<Buffer> {
+  // Loaded on first use, because most nodes never run a container.
+  const { default: tar } = await import("tar-stream");
+  const archive = tar.pack();
+  for (const { name, mode, text } of entries) {
+    // With a fixed time, any write by the job changes the file's stamp.
+    archive.entry({ name, mode, mtime: new Date(0), type: text === undefined ? "directory" : "file" }, text ?? "");
+  }
+  archive.finalize();
+  return buffer(archive);
+}
+
+/** Returns the archive's first file, or undefined if there is none. The rest of the archive may be cut off. Throws for a bad header. */
+export async function firstFileIn(archive: Buffer, maxBytes: number = limits.responseMaxBytes): Promise<ArchivedFile | undefined> {
+  const { default: tar } = await import("tar-stream");
+  const entries = tar.extract();
+  entries.end(archive);
+  for await (const entry of entries) {
+    const { header } = entry;
+    return { written: await textOf(header, entry, maxBytes), changed: `${header.mtime.getTime()} ${header.size}` };
+  }
+  return undefined;
+}
+
+/** Checks the entry's type and size before reading it (A1). */
+async function textOf({ type, size }: Header, content: AsyncIterable<unknown>, maxBytes: number): Promise<WrittenText> {
+  if (type !== "file") return { problem: "is not a regular file" };
+  if (size > maxBytes) return { problem: `is too large (${size} bytes)` };
+  const bytes = await buffer(content).catch(() => undefined);
+  return bytes === undefined ? { problem: "is truncated" } : { text: bytes.toString() };
 }

@@ -2,16 +2,20 @@
 // exactly once. If it ends early, the caller must destroy the client to stop the request.
 
 import type { Client, Dispatcher } from "undici";
-import { PawlError, messageOf } from "../../base/errors.ts";
+import { messageOf, PawlError } from "../../base/errors.ts";
 import type { System } from "../../system.ts";
-import { failedWith, succeeded, type RunContext, type RunOutcome } from "../executor.ts";
+import { failedWith, succeeded, type OutputSink, type RunContext, type RunOutcome } from "../executor.ts";
 import { headerList, pawlHeaders, type HttpRequest } from "../request.ts";
-import { keepingWarning } from "../exit-codes.ts";
-import { BodyText, BodyValue, responseOutcome, parseRetryAfter, type ResponseHeaders } from "./response.ts";
+import { keepingWarning, statusOutcome } from "../exit-codes.ts";
 import type { Circuits } from "./circuit-breaker.ts";
 import { failureText } from "./failures.ts";
 import { isRefusedByGuard, type TargetWatch } from "./target-probes.ts";
-import { BodyReason } from "../alerts/receiver-errors.ts";
+import { BodyReason } from "../alerts/webhook.ts";
+import { TextDecoder } from "node:util";
+import { DateTime } from "luxon";
+import { orElse } from "../../base/values.ts";
+import { limits } from "../../limits.ts";
+import { jsonOrText, RESULT_SOURCE_MAX_BYTES, resultOmitted, succeededWith, type ResultContext } from "../../handler/values.ts";
 
 export type Sending = {
   readonly request: HttpRequest;
@@ -113,4 +117,128 @@ export class Exchange implements Dispatcher.DispatchHandler {
     this.sending.context.signal.removeEventListener("abort", this);
     ended?.(outcome, isComplete);
   }
+}
+
+// Interprets a target's response: its status, Retry-After and body (RFC 9110, sections 8.3.2, 10.2.3 and 15.4). The URL in a Location
+// header may contain a token. So we show only the scheme, the host, and those parts of the path that are ordinary words.
+
+type ResponseHeaders = Dispatcher.ResponseData["headers"];
+
+const REDIRECTS = [301, 302, 303, 307, 308];
+/** Up to four words, each optionally followed by a short number: "daily-report", "v2", "Login.aspx". */
+const PLAIN_SEGMENT = /^(?:[A-Z]?[a-z]{0,14}\d{0,4})(?:[._-][A-Z]?[a-z]{0,14}\d{0,4}){0,3}$/;
+const PATH_SHOWN_CHARS = 100;
+
+/** Returns an error message if the status is unexpected. `waitMs` is the Retry-After delay, or 0. */
+export function statusError(request: HttpRequest, status: number, headers: ResponseHeaders, waitMs: number): string | undefined {
+  if (isExpected(request, status)) return undefined;
+  const text = `HTTP ${status}, expected ${request.expected?.join(", ") ?? "200-299"}`;
+  const remarks = remarksOn(request, status, headers, waitMs);
+  return remarks === "" ? text : `${text}: ${remarks}`;
+}
+
+/** `codes` is the job's `status_codes`. */
+function responseOutcome(request: HttpRequest, status: number, headers: ResponseHeaders, waitMs: number, codes?: string): RunOutcome {
+  if (codes === undefined) {
+    const error = statusError(request, status, headers, waitMs);
+    return error === undefined ? succeeded : failedWith(error, waitMs);
+  }
+  const remarks = remarksOn(request, status, headers, waitMs);
+  return statusOutcome({ status, isExpected: isExpected(request, status), remarks, waitMs }, codes);
+}
+
+function isExpected({ expected }: HttpRequest, status: number): boolean {
+  return expected?.includes(status) ?? (status >= 200 && status <= 299);
+}
+
+function remarksOn(request: HttpRequest, status: number, headers: ResponseHeaders, waitMs: number): string {
+  const wait = waitMs > 0 ? `the target asked to wait ${Math.ceil(waitMs / 1_000)} s` : "";
+  return [remarkOn(request, status, headers), wait].filter((remark) => remark !== "").join("; ");
+}
+
+function remarkOn(request: HttpRequest, status: number, headers: ResponseHeaders): string {
+  if (status === 304) return "not modified, according to the conditions in payload.headers";
+  if (!REDIRECTS.includes(status)) return "";
+  const target = redactLocation(valueOf(headers, "location"), request.url);
+  return `redirects are not followed${target === undefined ? "" : ` (to ${target})`}`;
+}
+
+function valueOf(headers: ResponseHeaders, name: string): string {
+  const value = headers[name] ?? "";
+  return typeof value === "string" ? value : (value[0] ?? "");
+}
+
+function redactLocation(location: string, from: URL): string | undefined {
+  if (location === "" || !URL.canParse(location, from.href)) return undefined;
+  const { origin, pathname } = new URL(location, from.href);
+  if (origin === "null") return undefined;
+  if (pathname === from.pathname) return origin;
+  const path = pathname
+    .split("/")
+    .map((segment) => (PLAIN_SEGMENT.test(segment) ? segment : "***"))
+    .join("/");
+  return origin + (path.length > PATH_SHOWN_CHARS ? `${path.slice(0, PATH_SHOWN_CHARS)}...` : path);
+}
+
+/** Returns the Retry-After delay, or 0. A date is measured against the response's Date header, if there is one. */
+export function parseRetryAfter(headers: ResponseHeaders, wallMs: number): number {
+  const asked = valueOf(headers, "retry-after").trim();
+  if (asked === "") return 0;
+  if (/^\d+$/.test(asked)) return Math.min(Number(asked) * 1_000, Number.MAX_SAFE_INTEGER);
+  const untilMs = dateMs(asked);
+  if (untilMs === undefined) return 0;
+  return Math.max(0, untilMs - (dateMs(valueOf(headers, "date")) ?? wallMs));
+}
+
+function dateMs(text: string): number | undefined {
+  const date = DateTime.fromHTTP(text, { zone: "utc" });
+  return date.isValid ? date.toMillis() : undefined;
+}
+
+/** Writes the start of a body to the output, converting any known charset to UTF-8. */
+export class BodyText {
+  private readonly output: OutputSink;
+  private readonly decoder: TextDecoder | undefined;
+  private leftBytes: number = limits.responseMaxBytes;
+
+  constructor(headers: ResponseHeaders, output: OutputSink) {
+    this.output = output;
+    this.decoder = decoderFor(headers);
+  }
+
+  write(chunk: Uint8Array): void {
+    if (this.leftBytes <= 0) return;
+    const kept = chunk.subarray(0, this.leftBytes);
+    this.leftBytes -= kept.length;
+    this.output.write("response", this.decoder?.decode(kept, { stream: true }) ?? kept);
+  }
+}
+
+/** Buffers a response body so that it can be stored as the execution's result. */
+class BodyValue {
+  private readonly decoder: TextDecoder;
+  private text = "";
+  private bytes = 0;
+
+  constructor(headers: ResponseHeaders) {
+    this.decoder = decoderFor(headers) ?? new TextDecoder();
+  }
+
+  write(chunk: Uint8Array): void {
+    this.bytes += chunk.length;
+    if (this.bytes <= RESULT_SOURCE_MAX_BYTES) this.text += this.decoder.decode(chunk, { stream: true });
+  }
+
+  outcome(context: ResultContext): RunOutcome {
+    if (this.bytes > RESULT_SOURCE_MAX_BYTES) return resultOmitted(`the response is too large (${this.bytes} bytes)`, context);
+    return succeededWith(jsonOrText(this.text + this.decoder.decode()), context);
+  }
+}
+
+function decoderFor(headers: ResponseHeaders): TextDecoder | undefined {
+  const charset = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(valueOf(headers, "content-type"))?.[1];
+  if (charset === undefined || headers["content-encoding"] !== undefined) return undefined;
+  // An unknown charset leaves the bytes unchanged.
+  const decoder = orElse(() => new TextDecoder(charset), undefined);
+  return decoder?.encoding === "utf-8" ? undefined : decoder;
 }

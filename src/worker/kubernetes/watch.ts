@@ -3,8 +3,9 @@
 import { requestFailure } from "../../kubernetes/client.ts";
 import type { System } from "../../system.ts";
 import type { KubernetesApi } from "./api.ts";
-import { pauseBeforeRetry } from "./pause.ts";
 import type { Pod } from "./pod.ts";
+import { pause } from "../../base/pause.ts";
+import { limits } from "../../limits.ts";
 
 export const CONNECTING = "the worker is connecting to Kubernetes";
 
@@ -76,4 +77,11 @@ export class PodWatch {
     this.problem = problem;
     if (hasChanged) this.onProblemChange();
   }
+}
+
+// Waits before a request to Kubernetes is retried.
+
+/** The jitter keeps all attempts from hitting a recovering API server at once. */
+export function pauseBeforeRetry(system: System, signal: AbortSignal): Promise<void> {
+  return pause(system, limits.kubernetesRetryMs * (0.5 + system.random()), signal);
 }

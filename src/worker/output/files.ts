@@ -16,10 +16,10 @@ import { messageOf, PawlError } from "../../base/errors.ts";
 import { diskReserveEnd, limits } from "../../limits.ts";
 import type { System, Timer } from "../../system.ts";
 import type { Logger, OutputStream } from "../executor.ts";
-import { correctFrames, frameRanges, hasValidChecksum, HEADER_BYTES, type SegmentCheck } from "./frames.ts";
 import { readReplay, REPLAYED, replayFlag, writeReplay } from "./replays.ts";
-import { OutputSegments, segmentName, parseSegmentName, type OutputSegment } from "./segments.ts";
+import { OutputSegments, parseSegmentName, segmentName, type OutputSegment } from "./segments.ts";
 import type { OutputFrame } from "../remote/messages.ts";
+import { correctByChecksum, correctByTrial } from "../../base/one-bit.ts";
 
 export type StoredOutputFrame = Omit<OutputFrame, "kind" | "keepMs">;
 
@@ -363,4 +363,48 @@ function* framesIn(bytes: Buffer, executionId: string): Generator<StoredOutputFr
 
 function tooManyReaders(): PawlError {
   return new PawlError("overloaded", `${limits.outputReadersMax} other requests are reading output on this node; try again in a moment`);
+}
+
+// Finds the frames in a segment of output, and undoes one flipped bit in each (H48). A frame is its length, its checksum and its body.
+
+const HEADER_BYTES = 8;
+const LENGTH_BYTES = 4;
+
+type FrameRange = readonly [from: number, to: number];
+/** `end` is where the last complete frame ends. `lostBytes` counts what follows it, and the frames that are beyond repair. */
+type SegmentCheck = { readonly end: number; readonly lostBytes: number; readonly isCorrected: boolean };
+
+function rangeAt(bytes: Buffer, at: number): FrameRange | undefined {
+  const from = at + HEADER_BYTES;
+  const to = from > bytes.length ? from : from + bytes.readUInt32LE(at);
+  return to === from || to > bytes.length ? undefined : [from, to];
+}
+
+function* frameRanges(bytes: Buffer): Generator<FrameRange> {
+  for (let range = rangeAt(bytes, 0); range !== undefined; range = rangeAt(bytes, range[1])) yield range;
+}
+
+function hasValidChecksum(bytes: Buffer, from: number, to: number): boolean {
+  return checksum(bytes.subarray(from, to)) === bytes.readUInt32LE(from - LENGTH_BYTES);
+}
+
+/** Verifies every frame, and corrects `bytes` in place. */
+function correctFrames(bytes: Buffer): SegmentCheck {
+  let [at, lostBytes, isCorrected] = [0, 0, false];
+  const isSound = (): boolean => {
+    const range = rangeAt(bytes, at);
+    return range !== undefined && hasValidChecksum(bytes, range[0], range[1]);
+  };
+  const correctBody = ([from, to]: FrameRange): boolean =>
+    correctByChecksum([bytes.subarray(from, to)], bytes.subarray(from - LENGTH_BYTES, from));
+  while (at < bytes.length) {
+    const wasSound = isSound();
+    const hasLength = wasSound || correctByTrial(bytes.subarray(at, at + LENGTH_BYTES), isSound);
+    const range = rangeAt(bytes, at);
+    if (range === undefined) break;
+    if (hasLength || correctBody(range)) isCorrected ||= !wasSound;
+    else lostBytes += range[1] - at;
+    at = range[1];
+  }
+  return { end: at, lostBytes: lostBytes + bytes.length - at, isCorrected };
 }

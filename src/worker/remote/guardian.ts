@@ -7,7 +7,7 @@ import { realSystem } from "../../system.ts";
 import { removeContainers, removeContainersOf } from "../container/discovery.ts";
 import { isCreatedBy } from "../container/owner.ts";
 import { Journal } from "../journal.ts";
-import { killLeftovers } from "../shell/orphans.ts";
+import { killLeftovers } from "../shell/kill.ts";
 import { removeResults } from "../shell/pipes.ts";
 import { processTable } from "../shell/processes.ts";
 

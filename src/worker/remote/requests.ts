@@ -1,5 +1,5 @@
 // Declares each request that a remote worker can send to its member. The frame types, the wire format and both of the worker's threads
-// follow this table, and api/workers/socket-requests.ts must serve every row.
+// follow this table, and api/workers/websockets.ts must serve every row.
 
 import type { ErrorCode } from "../../base/errors.ts";
 import type { StepWrite } from "../../definition/steps.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readCrontab } from "../../../src/cli/import/crontab/crontab.ts";
-import { possibleUser } from "../../../src/cli/import/crontab/user-column.ts";
+import { possibleUser } from "../../../src/cli/import/crontab/line.ts";
 import { localLockNotes, placedJob } from "../../../src/cli/import/placement.ts";
 
 const options = { timezone: "UTC", userColumn: undefined, prefix: "" };

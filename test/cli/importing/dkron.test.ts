@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
+import { isForeign } from "../../../src/cli/import/schedulers/detect.ts";
 import { keepingBackground } from "../../../src/definition/background.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";
 

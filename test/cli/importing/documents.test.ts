@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
-import { isForeign } from "../../../src/cli/import/schedulers/detect-json.ts";
+import { isForeign, refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
 import { read } from "./translated.ts";
 
 test("Pawl jobs in YAML, and common YAML mistakes", () => {

@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { readDocuments } from "../../../src/cli/import/documents/documents.ts";
 import type { ImportedFile } from "../../../src/cli/import/imported-jobs.ts";
 import { enginesIn } from "../../../src/cli/import/pod-templates.ts";
-import { unguardedIn } from "../../../src/cli/import/safeguards.ts";
+import { unguardedIn } from "../../../src/cli/import/options.ts";
 import { parseTemplates } from "../../../src/kubernetes/templates.ts";
 import { NOW_MS, ranWith, type Ran } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason } from "./translated.ts";

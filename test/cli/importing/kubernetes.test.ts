@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { normalizeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/existing.ts";
 import { checkOrder } from "../../../src/worker/container/payload.ts";
 import { NOW_MS } from "../helpers.ts";
 import { cronJob, onlyJob, onlyReason, read } from "./translated.ts";

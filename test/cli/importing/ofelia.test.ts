@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { normalizeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/existing.ts";
 import { keepingBackground } from "../../../src/definition/background.ts";
 import { NOW_MS, ranWith } from "../helpers.ts";
 import { onlyJob, onlyReason, read } from "./translated.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseBody, parseText } from "../../../src/api/json.ts";
-import { normalizeJob } from "../../../src/cli/import/compare.ts";
+import { normalizeJob } from "../../../src/cli/import/existing.ts";
 import { refuseForeign } from "../../../src/cli/import/schedulers/detect.ts";
 import { parseCalendarEvent } from "../../../src/cli/import/systemd/on-calendar.ts";
 import { folder, load, put } from "../../config/helpers.ts";

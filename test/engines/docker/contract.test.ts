@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { chownSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { createTar } from "../../../src/worker/container/archive.ts";
+import { createTar } from "../../../src/worker/container/files.ts";
 import { read } from "../../../src/worker/container/engine.ts";
 import { removeContainer } from "../../../src/worker/container/owner.ts";
 import { temporaryFolder } from "../../support/processes.ts";

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { dockerForm } from "../../../src/cli/install/docker.ts";
+import { dockerForm } from "../../../src/cli/install/plan.ts";
 import { blocksOf, root } from "../../docs/pages.ts";
 import { until } from "../../support/processes.ts";
 import { requires } from "../../support/requires.ts";

@@ -1,4 +1,4 @@
-"""Decides which calls of a workflow have to wait before they begin. src/handler/held-calls.ts has the same rules, except the last.
+"""Decides which calls of a workflow have to wait before they begin. src/handler/workflow-link.ts has the same rules, except the last.
 
 - A reaction is a step or child that the handler calls because it got a failure. It waits for the run's other work.
 - After an error outside a step, every call waits until the handler has asked for all earlier work again.

@@ -1,22 +1,30 @@
 // `pawl job import --dry-run`: previews each job. The cluster, if available, validates the jobs and reports which ones already exist.
 
-import { typeable } from "../../../base/values.ts";
+import { isObject, typeable } from "../../../base/values.ts";
 import { utf8Bytes } from "../../../base/bytes.ts";
 import { PawlError } from "../../../base/errors.ts";
 import type { Client, Job, NewJob, RefusedLine } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import type { Context, GlobalOptions } from "../../context.ts";
 import { plain } from "../../output.ts";
-import { ClusterCalendars } from "./calendars.ts";
-import { differences, normalizeJob } from "../compare.ts";
-import { mapWithExisting } from "../existing.ts";
-import { listIn } from "../unknown-values.ts";
-import { whereOf } from "../placement.ts";
+import { differences, mapWithExisting, normalizeJob } from "../existing.ts";
+import { listIn, recordIn, textIn, type Fields } from "../unknown-values.ts";
+import { jobInLine, runsOnEveryNode, whereOf } from "../placement.ts";
 import { runAsText } from "../run-as.ts";
 import type { Source } from "../source.ts";
 import type { ImportTally } from "../report.ts";
-import { specOf, timesOf, type Times } from "./next-runs.ts";
-import { KnownUpstreams, triggerOf } from "./untimed.ts";
+import { hashText } from "../../../base/checksum.ts";
+import { ignoreErrors } from "../../../base/fallbacks.ts";
+import { namedCalendarDays, type CalendarDays } from "../../../schedule/holidays.ts";
+import { scheduleOfJob, timezoneOf, type ScheduleSpec } from "../../../schedule/schedule.ts";
+import { parseInstant } from "../../../base/time.ts";
+import { parseText } from "../../../api/json.ts";
+import { scheduleSpecOf } from "../../../api/job-input/schedule.ts";
+import { daysOffNote } from "../../../schedule/previewnotes.ts";
+import { previewRuns } from "../../../schedule/series.ts";
+import { hasHash } from "../../../schedule/spread.ts";
+import { scheduleInWords } from "../../../schedule/words.ts";
+import { localText } from "../../../schedule/zone.ts";
 
 type Line = { readonly line: number; readonly text: string };
 type State = "new" | "unchanged" | "differs" | "unknown";
@@ -170,4 +178,133 @@ function previewLines({ line, job_id: jobId, state, differs, schedule, next, not
     `  ${plain(runs.length > RUNS_CHARS ? `${runs.slice(0, RUNS_CHARS)}...` : runs)}`,
     `  runs ${plain(where)}`,
   ];
+}
+
+/** Fetches the calendars needed for a dry run, to compute the jobs' due times and predict which jobs would be rejected. */
+export class ClusterCalendars {
+  private readonly client: Client;
+  private readonly nowMs: number;
+  /** Cached by name. The value is undefined if the calendar doesn't exist. */
+  private readonly days = new Map<string, CalendarDays | undefined>();
+
+  constructor(client: Client, nowMs: number) {
+    this.client = client;
+    this.nowMs = nowMs;
+  }
+
+  /** Returns the lines whose calendar either doesn't exist or excludes all of the job's future runs. */
+  async refused(lines: readonly Line[]): Promise<RefusedLine[]> {
+    const refused: RefusedLine[] = [];
+    for (const line of lines) {
+      const message = line.text.includes('"calendar"') ? await this.problem(line.text) : undefined;
+      if (message !== undefined) refused.push({ ...line, code: "unprocessable", message, field: "schedule.calendar" });
+    }
+    return refused;
+  }
+
+  private async problem(text: string): Promise<string | undefined> {
+    const job = normalizeJob(text, this.nowMs);
+    if (job.schedule?.calendar === undefined) return undefined;
+    const spec = specOf(job);
+    if (spec.kind !== "any" || spec.calendar === undefined) return undefined;
+    const { name } = spec.calendar;
+    if (!this.days.has(name)) this.days.set(name, await this.read(name));
+    if (this.days.get(name) === undefined) return `schedule.calendar: there is no calendar ${name}; import it first`;
+    if (scheduleOfJob(this.withDays(spec), hashText(job.job_id ?? "")).nextAfter(this.nowMs) !== undefined) return undefined;
+    return `schedule.calendar: the job would never run: all its scheduled times are days off in ${name}`;
+  }
+
+  private async read(name: string): Promise<CalendarDays | undefined> {
+    const calendar = await this.client.calendars.get(name).catch(ignoreErrors("not_found"));
+    return calendar && namedCalendarDays(calendar.dates, calendar.weekend);
+  }
+
+  withDays(spec: ScheduleSpec): ScheduleSpec {
+    const use = spec.kind === "any" ? spec.calendar : undefined;
+    return use === undefined ? spec : ({ ...spec, calendar: { ...use, days: this.days.get(use.name) } } as ScheduleSpec);
+  }
+}
+
+// Supports dry runs of jobs that have no fixed times. Such a job may be an alert, follow another job, run at boot, or wait for an interval
+// after its previous run ends.
+
+const conditions: Readonly<Record<string, string>> = { failure: " fails", completion: " ends" };
+
+/** Describes what triggers the job, like "after a". Returns undefined for a purely time-based job. */
+export function triggerOf(job: Fields): string | undefined {
+  const upstreams = upstreamsOf(job).map((each) => `${textIn(each, "job_id")}${conditions[textIn(each, "on") ?? ""] ?? ""}`);
+  if (upstreams.length > 0) return `after ${upstreams.join(" and ")}`;
+  if (isObject(job["alert"])) return `an alert on ${listIn(job["alert"], "on").join(", ")}`;
+  const schedule = recordIn(job, "schedule");
+  if (schedule["at_boot"] === true) return "at boot";
+  if (schedule["after_end"] !== true) return undefined;
+  return `${textIn(schedule, "every")?.replace(/[PT]/g, "").toLowerCase()} after each run ends`;
+}
+
+function upstreamsOf(job: Fields): Fields[] {
+  return listIn(job, "depends_on").filter(isObject);
+}
+
+/** Checks that upstream jobs would exist. The server can't check this, because a dry run doesn't create the file's earlier jobs. */
+export class KnownUpstreams {
+  private readonly client: Client | undefined;
+  /** Maps each job id in the file to whether the job runs on every node. */
+  private readonly ids = new Map<string, boolean>();
+
+  constructor(client: Client | undefined) {
+    this.client = client;
+  }
+
+  /** Must be called with the file's valid lines, in order. */
+  async refused(lines: readonly Line[]): Promise<RefusedLine[]> {
+    const { client, ids } = this;
+    if (client === undefined || ids.size >= limits.importIdsKeptMax) return [];
+    const jobs = lines.map((line) => ({ line, job: jobInLine(line.text) ?? {} }));
+    const idsBefore = (job: Fields): string[] =>
+      upstreamsOf(job)
+        .map((each) => textIn(each, "job_id") ?? "")
+        .filter((id) => !ids.has(id));
+    const existing = await client.jobs.find(jobs.flatMap(({ job }) => idsBefore(job)));
+    const whyNotAfter = (id: string): string[] => {
+      const there = existing.get(id);
+      if (there === undefined && !ids.has(id)) return [`${id} is neither in the cluster nor on an earlier line`];
+      return (ids.get(id) ?? runsOnEveryNode(there ?? {})) ? [`${id} runs on every node, so no job can run after it`] : [];
+    };
+    return jobs.flatMap(({ line, job }): RefusedLine[] => {
+      const [why] = upstreamsOf(job).flatMap((each) => whyNotAfter(textIn(each, "job_id") ?? ""));
+      if (why === undefined) ids.set(textIn(job, "job_id") ?? "", runsOnEveryNode(job));
+      return why === undefined ? [] : [{ ...line, code: "unprocessable", message: `depends_on: ${why}`, field: "depends_on" }];
+    });
+  }
+}
+
+// Describes an imported job's schedule for a dry run, with its next times and notes on anything that affects them.
+
+export type Times = { readonly schedule: string; readonly next: readonly string[]; readonly notes: readonly string[] };
+
+const TIMES = 3;
+const EXAMPLES = "these times are examples: H depends on the job's id, which is assigned when the job is created";
+
+export function specOf({ schedule, schedule_time: time = "" }: NewJob): ScheduleSpec {
+  return schedule === undefined ? { kind: "at", atMs: parseInstant(time, "schedule_time") } : scheduleSpecOf(schedule);
+}
+
+/** `spec` is the schedule, including its calendar's days if they are known. `text` is the job's original JSON. */
+export function timesOf(spec: ScheduleSpec, jobId: string | undefined, text: string, nowMs: number): Times {
+  // Keep a one-off time even if it has passed, since the job is then due immediately.
+  const found = [...previewRuns(spec, hashText(jobId ?? ""), spec.kind === "at" ? spec.atMs - 1 : nowMs, true).take(TIMES)];
+  const isUnknown = spec.kind === "any" && spec.calendar !== undefined && spec.calendar.days === undefined;
+  const notes = [
+    jobId === undefined && isHashed(text) ? EXAMPLES : undefined,
+    isUnknown ? "these times ignore its calendar, which isn't available here" : undefined,
+    daysOffNote(spec, nowMs, found.at(-1)?.eventMs ?? found.at(-1)?.dueMs),
+  ];
+  const next = found.map(({ dueMs }) => localText(dueMs, timezoneOf(spec)));
+  return { schedule: scheduleInWords(spec), next, notes: notes.filter((note) => note !== undefined) };
+}
+
+/** Looks for hashed (H) cron fields in the original text, because the normalized job already has numbers in their place. */
+function isHashed(text: string): boolean {
+  const { schedule } = parseText(text, "the job") as Partial<NewJob>;
+  return [schedule, ...(schedule?.any_of ?? [])].some((rule) => rule?.cron !== undefined && hasHash(rule.cron));
 }

@@ -4,15 +4,15 @@
 
 import { IANAZone } from "luxon";
 import { DAY_MS, HOUR_MS } from "../../../base/duration.ts";
-import { PawlError } from "../../../base/errors.ts";
+import { messageOf, PawlError } from "../../../base/errors.ts";
 import { parseLocalTime } from "../../../base/time.ts";
 import type { Holiday } from "../../../client/index.ts";
 import { limits } from "../../../limits.ts";
 import { readRecurrence } from "../../../schedule/rrule-lines.ts";
 import { ruleTimes } from "../../../schedule/rrule.ts";
 import { localOf } from "../../../schedule/zone.ts";
-import { chosenEvents, type EventChoice } from "./choice.ts";
-import { contentOf, type CalendarEvent, type CalendarProperty } from "./events.ts";
+import { plain } from "../../output.ts";
+import ICAL from "ical.js";
 
 export type FoundDays = {
   readonly dates: readonly Holiday[];
@@ -198,4 +198,140 @@ function tooManyDays({ label }: CalendarEvent): PawlError {
 function holidayOf(day: number, name: string): Holiday {
   const date = new Date(day * DAY_MS).toISOString().slice(0, 10);
   return name === "" ? { date } : { date, name: Array.from(name).slice(0, limits.holidayNameMaxChars).join("") };
+}
+
+// Decides which of a file's all-day events are days off. Published files also list observances, regional holidays and extra working days,
+// and no standard marks those. So a file that shows signs of them is refused until the user chooses.
+
+/** Patterns for an event's name, category or description. `flag` says how the caller's user writes an option. */
+export type EventChoice = {
+  readonly only?: readonly string[] | undefined;
+  readonly except?: readonly string[] | undefined;
+  readonly flag?: (name: string) => string;
+};
+
+const NO_DAY_OFF = [
+  /observance|regional|holiday in \p{L}|not a (?:public )?holiday|Gedenktag/iu,
+  /(?<!non-|non |not a )work(?:ing)?[ -]?day|make-?up|[补補上]班|[(（]班[)）]/iu,
+];
+const KINDS_SHOWN = 8;
+const KIND_CHARS = 60;
+
+/** Returns the events that are days off. */
+export function chosenEvents(
+  events: readonly CalendarEvent[],
+  { only = [], except = [], flag = (name) => `--${name}` }: EventChoice,
+): CalendarEvent[] {
+  if (only.length + except.length === 0) {
+    const kinds = doubtfulKinds(events);
+    if (kinds.length === 0) return [...events];
+    const how = `Choose by name, category or description with ${flag("only")} or ${flag("except")}, where * matches any text`;
+    throw new PawlError("unprocessable", `some of the file's events may not be days off: it has ${listed(kinds, events)}. ${how}`);
+  }
+  const idle = [...only, ...except].find((pattern) => !events.some((event) => matches(event, pattern)));
+  if (idle !== undefined) throw new PawlError("unprocessable", `no all-day event has the name, category or description "${plain(idle)}"`);
+  const isIn = (patterns: readonly string[], event: CalendarEvent): boolean => patterns.some((pattern) => matches(event, pattern));
+  return events.filter((event) => (only.length === 0 || isIn(only, event)) && !isIn(except, event));
+}
+
+function textsOf({ properties }: CalendarEvent, ...names: readonly string[]): string[] {
+  return properties.filter(({ name, value }) => names.includes(name) && value !== "").map(({ value }) => value);
+}
+
+function kindsOf(event: CalendarEvent): string[] {
+  return textsOf(event, "CATEGORIES", "DESCRIPTION", "X-APPLE-SPECIAL-DAY");
+}
+
+function wordsOf(event: CalendarEvent): string[] {
+  return [...kindsOf(event), ...textsOf(event, "SUMMARY")];
+}
+
+/** In any language, a text that events of different names share is a kind of event. One that all events have tells nothing. */
+function doubtfulKinds(events: readonly CalendarEvent[]): string[] {
+  const uses = events.flatMap((event) => [...new Set(kindsOf(event))].map((kind) => ({ kind, name: textsOf(event, "SUMMARY").join() })));
+  const shared = [...Map.groupBy(uses, ({ kind }) => kind)]
+    .filter(([, own]) => own.length < events.length && new Set(own.map(({ name }) => name)).size > 1)
+    .map(([kind]) => kind);
+  const marked = events.flatMap(wordsOf).filter((text) => NO_DAY_OFF.some((sign) => sign.test(text)));
+  return marked.length > 0 || shared.length > 1 ? [...new Set([...shared, ...marked])] : [];
+}
+
+function listed(kinds: readonly string[], events: readonly CalendarEvent[]): string {
+  const shown = kinds.slice(0, KINDS_SHOWN).map((kind) => {
+    const count = events.filter((event) => wordsOf(event).includes(kind)).length;
+    return `"${plain(kind.length > KIND_CHARS ? `${kind.slice(0, KIND_CHARS)}*` : kind)}" (${count})`;
+  });
+  return `${shown.join(", ")}${kinds.length > KINDS_SHOWN ? ` and ${kinds.length - KINDS_SHOWN} more` : ""}`;
+}
+
+function matches(event: CalendarEvent, pattern: string): boolean {
+  const parts = pattern
+    .normalize()
+    .split(/\*+/)
+    .map((part) => part.replace(/[\\^$.+?()[\]{}|]/g, "\\$&"));
+  const form = new RegExp(`^${parts.join(".*")}$`, "is");
+  return ["", ...wordsOf(event)].some((text) => form.test(text.normalize()));
+}
+
+// Reads the events of an iCalendar file (RFC 5545) with ical.js.
+
+type Parameters = { readonly tzid?: string; readonly range?: string };
+/** A property and a component in jCal (RFC 7265), with names in lower case. */
+type Property = readonly [name: string, parameters: Parameters, type: string, ...values: string[]];
+type Component = readonly [name: string, properties: readonly Property[], components: readonly Component[]];
+
+export type CalendarProperty = Parameters & { readonly name: string; readonly value: string };
+/** `label` names the event in messages. A list like EXDATE has one property for each value. */
+export type CalendarEvent = { readonly label: string; readonly properties: readonly CalendarProperty[] };
+/** `zones` lists the time zones that the file declares, most reliable first. */
+export type CalendarContent = { readonly events: readonly CalendarEvent[]; readonly zones: readonly string[] };
+
+const SHOWN_CHARS = 100;
+
+// Leave dates and rules as they are written. ical.js would turn a malformed date into a wrong one, and refuse a file for a rule that Pawl
+// doesn't need.
+ICAL.design.icalendar.value = { text: (ICAL.design.icalendar.value as { readonly text: unknown }).text };
+
+export function contentOf(text: string): CalendarContent {
+  const components = [parse(text)];
+  for (const [, , inner] of components) for (const component of inner) components.push(component);
+  const isEvent = ([name]: Component): boolean => name.trim() === "vevent";
+  const others = components.filter((component) => !isEvent(component)).flatMap(propertiesOf);
+  const valuesOf = (name: string): string[] => others.filter((property) => property.name === name).map(({ value }) => value);
+  const events = components.filter(isEvent).map((event, index): CalendarEvent => {
+    const properties = propertiesOf(event);
+    const valueOf = (wanted: string): string | undefined => properties.find(({ name }) => name === wanted)?.value;
+    const title = valueOf("SUMMARY") ?? valueOf("UID");
+    return { label: `event ${index + 1}${title ? ` (${shown(title)})` : ""}`, properties };
+  });
+  const defined = valuesOf("TZID");
+  return { events, zones: [...valuesOf("X-WR-TIMEZONE"), ...(defined.length === 1 ? defined : [])] };
+}
+
+function parse(text: string): Component {
+  // ical.js can't read a blank line inside a folded one, or a parameter without a value, as in "DTSTART;:20271224".
+  const lines = `\n${text.trim()}\n`
+    .replaceAll(/[\r\n]+([ \t])?/g, (_, fold?: string) => (fold === undefined ? "\n" : ""))
+    .replaceAll(/(\n[\w-]+)(?:;[^=;:\n]*)+(?=[;:])/g, "$1");
+  if (!/^\nBEGIN: *VCALENDAR/i.test(lines)) throw new PawlError("invalid", "an iCalendar file must start with BEGIN:VCALENDAR");
+  // ical.js accepts an END too many, and would lose the event that lacks its BEGIN.
+  const [begins, ends] = [/\nBEGIN:/gi, /\nEND:/gi].map((pattern) => lines.match(pattern)?.length ?? 0);
+  if (begins !== ends) throw new PawlError("invalid", `the file is incomplete: it has ${begins} BEGIN and ${ends} END lines`);
+  try {
+    // The outer calendar gives one root to a file that has several.
+    return ICAL.parse(`BEGIN:VCALENDAR${lines}END:VCALENDAR`) as Component;
+  } catch (error) {
+    throw new PawlError("invalid", `the file is not valid iCalendar: ${shown(messageOf(error))}`);
+  }
+}
+
+function propertiesOf([, properties]: Component): CalendarProperty[] {
+  return properties.flatMap(([name, parameters, , ...values]) => {
+    if (!/^[\w-]+$/.test(name)) throw new PawlError("invalid", `expected a property name like SUMMARY, got "${shown(name)}"`);
+    return values.map((value) => ({ ...parameters, name: name.toUpperCase(), value: `${value}`.replaceAll("\n", " ").trim() }));
+  });
+}
+
+function shown(text: string): string {
+  return plain(text.slice(0, SHOWN_CHARS));
 }

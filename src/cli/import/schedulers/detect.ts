@@ -3,6 +3,11 @@
 import { isObject } from "../../../base/values.ts";
 import { PawlError } from "../../../base/errors.ts";
 import { textIn, type Fields } from "../unknown-values.ts";
+import { parseText } from "../../../api/json.ts";
+import { lenientText, utf8Bytes } from "../../../base/bytes.ts";
+import { unlessRefused } from "../../../base/fallbacks.ts";
+import { isDkron } from "./dkron.ts";
+import { JsonValues } from "../documents/json-values.ts";
 
 const EXAMPLE = '{"job_id": "report", "job_type": "http", "schedule": {"cron": "0 9 * * 1-5"}, "payload": {"url": "https://..."}}';
 const INSTEAD = `write one JSON job per line, like ${EXAMPLE}`;
@@ -80,4 +85,21 @@ export function refuseForeign(text: string, name: string): never {
   if (what !== undefined) throw new PawlError("config", `${name} is ${what}, which can't be imported; ${INSTEAD}`);
   const read = "JSON (one job per line, or a list); YAML; a crontab (--crontab); Kubernetes CronJobs; Dkron jobs; ofelia jobs";
   throw new PawlError("config", `${name} isn't in a supported format: ${read}`);
+}
+
+// Detects another tool's JSON from the start of a file, so the full document reader is loaded only when needed.
+
+/** Whether the JSON begins with another tool's job. `start` may be truncated, so Kubernetes objects are detected by their first field. */
+export function isForeign(start: string): boolean {
+  if (/^\[?\s*\{\s*"(?:apiVersion|kind)"\s*:/.test(start)) return true;
+  const value = firstValue(start);
+  return isObject(value) && !("job_type" in value) && (isDkron(value) || foreignValue(value) !== undefined);
+}
+
+/** Returns undefined if the first value is incomplete or invalid. Errors are reported later. */
+function firstValue(start: string): unknown {
+  return unlessRefused(() => {
+    const lines = lenientText(new JsonValues("").cut(utf8Bytes(start)));
+    return lines.includes("\n") ? parseText(lines.slice(0, lines.indexOf("\n")), "") : undefined;
+  });
 }

@@ -13,10 +13,8 @@ import { idOfName } from "../derive-ids.ts";
 import { NEEDS_A_PLACE } from "../placement.ts";
 import { unitText } from "./exec-lines.ts";
 import type { TimerUnits } from "./unit-files.ts";
-import { droppedKeys } from "./dropped.ts";
-import { checkRunAs, formerUserOf, serviceFieldsOf } from "./service.ts";
-import { guardsOf } from "./surroundings.ts";
-import { UnitReader, readSetting } from "./unit-reader.ts";
+import { droppedKeys, readSetting, UnitReader } from "./unit-reader.ts";
+import { checkRunAs, formerUserOf, guardsOf, serviceFieldsOf } from "./service.ts";
 import { parseCalendarEvent, timeSpanMs, type OnCalendarEvent } from "./on-calendar.ts";
 
 type Note = (text: string) => void;

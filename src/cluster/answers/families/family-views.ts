@@ -20,14 +20,11 @@ import type { ExecutionView, JobView } from "../../../jobs/views.ts";
 import { extrasOf } from "../../../jobs/views/abouts.ts";
 import type { ChildView } from "../../../jobs/views/attemptviews.ts";
 import { deletedRowOf, showLive } from "../../../jobs/views/show.ts";
-import { childId, timelineStep, waitsOf } from "../../../jobs/waits.ts";
+import { childId, timelineStep, waitsOf } from "../../../jobs/steps.ts";
 import { limits } from "../../../limits.ts";
 import { erasureLimits } from "../../../limits/erasure.ts";
 import type { ErasureSources } from "../erasure-plans.ts";
-import { redriveChain } from "./lost-parents.ts";
-import { Parents } from "./parents.ts";
-import { lookUp, type Job } from "./stored-jobs.ts";
-import { GroupSummaries } from "./summaries.ts";
+import { GroupSummaries, lookUp, Parents, redriveChain, type Job } from "./parents.ts";
 
 type Call = Pick<ChildView, "jobId" | "name" | "startAtMs">;
 

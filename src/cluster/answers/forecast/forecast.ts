@@ -14,8 +14,9 @@ import type { State } from "../../../jobs/state.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
 import { matchesDemand, needOf, type Wanted } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
-import { ChainHeads } from "./chainheads.ts";
-import { WindowGroups } from "./window-groups.ts";
+import { countingEnds } from "../../../definition/spec.ts";
+import { delayOf } from "../../../definition/jitter.ts";
+import { hasOwnAnchor, withWindow, type InternedSchedule, type Window } from "../../../definition/per-job.ts";
 
 /** Table rows scanned per step. Kept small because steps are ten times slower just after startup. */
 const STEP_ROWS = 256;
@@ -338,5 +339,137 @@ export class ForecastBuilder {
       return { schedule: scheduleOnce(withDays(this.state, shared)), count: this.counts[ref] as number, jitterMs, afterMs };
     }
     return undefined;
+  }
+}
+
+// Finds the head of a dependent job's chain, for forecasts. The head is the scheduled job that starts the chain.
+// - Jobs downstream of a paused job are left out. So are jobs that only run on failure, because forecasts assume that runs succeed.
+// - If a job has several heads, the head that is due last is used, since that head usually runs least often.
+
+const ON_FAILURE = countingEnds.indexOf("failure");
+const NONE = 0xffff_ffff;
+
+class ChainHeads {
+  private readonly state: State;
+  /** The head of each job's chain, or 0 if it hasn't been looked up yet. */
+  private heads: Uint32Array | undefined;
+  private readonly open: { readonly job: number; edge: number; head: number }[] = [];
+
+  constructor(state: State) {
+    this.state = state;
+  }
+
+  /** Returns the head of the job's chain, or 0 if none. Returns undefined if it stopped at `edgesMax` edges; call again to resume. */
+  of(job: number, edgesMax: number): number | undefined {
+    const {
+      open,
+      state: { jobs, links },
+    } = this;
+    const heads = (this.heads ??= new Uint32Array(jobs.rows.rowCount()));
+    if (open[0]?.job !== job) open.length = 0;
+    if (open.length === 0 && heads[job] === 0) this.enter(heads, job);
+    for (let left = edgesMax, top = open.at(-1); top !== undefined; top = open.at(-1)) {
+      if (left-- === 0) return undefined;
+      const edge = top.head === NONE ? undefined : links.edgesOf(top.job)[top.edge];
+      if (edge === undefined) {
+        heads[top.job] = top.head || NONE;
+        open.pop();
+        continue;
+      }
+      const head = edge.on === ON_FAILURE ? NONE : this.known(heads, edge.upstream);
+      if (head === 0) {
+        this.enter(heads, edge.upstream);
+        continue;
+      }
+      top.edge++;
+      if (head === NONE || top.head === 0 || (jobs.dueAtMs[head] as number) > (jobs.dueAtMs[top.head] as number)) top.head = head;
+    }
+    return heads[job] === NONE ? 0 : (heads[job] ?? 0);
+  }
+
+  /** Marks the job so the walk can't visit it twice, even if jobs change between steps. */
+  private enter(heads: Uint32Array, job: number): void {
+    heads[job] = NONE;
+    this.open.push({ job, edge: 0, head: 0 });
+  }
+
+  private known(heads: Uint32Array, job: number): number {
+    const { jobs } = this.state;
+    if (job === 0 || !jobs.pool.has(job) || jobs.has(job, jobFlags.paused) || jobs.has(job, jobFlags.deleted)) return NONE;
+    if (jobs.has(job, jobFlags.follows)) return heads[job] ?? NONE;
+    return jobs.dueAtMs[job] === 0 ? NONE : job;
+  }
+}
+
+// Groups the jobs that have their own windows. Most windows neither begin nor end within a forecast, so most such jobs stay in the group
+// of their shared schedule. The others get numbers after those of the shared schedules.
+
+class WindowGroups {
+  /** False if some jobs were left out, because they would have made too many groups. */
+  isWhole = true;
+  /** How many group numbers there can be. */
+  readonly end: number;
+  private readonly state: State;
+  private readonly fromMs: number;
+  private readonly untilMs: number;
+  private readonly first: number;
+  private readonly numbers = new Map<string, number>();
+  private readonly groups: (readonly [ref: number, window: Window])[] = [];
+
+  constructor(state: State, fromMs: number, untilMs: number) {
+    this.state = state;
+    this.fromMs = fromMs;
+    this.untilMs = untilMs;
+    this.first = state.schedules.end;
+    this.end = this.first + Math.min(state.jobs.pool.count, limits.forecastWindowsMax);
+  }
+
+  /** Whether the job repeats at one interval, from its next due time until the forecast ends. */
+  simplyRepeats(job: number, shared: InternedSchedule): boolean {
+    if (shared.kind !== "any") return shared.kind === "every";
+    const isInterval = hasOwnAnchor(shared) && shared.of.length === 1 && shared.of[0]?.kind === "every" && shared.calendar === undefined;
+    return isInterval && (shared.endMs === undefined || this.state.windows.of(job).endMs >= this.untilMs);
+  }
+
+  /** Returns `end` if the job has no group. */
+  numberOf(job: number): number {
+    const { jobs, schedules, windows } = this.state;
+    const ref = jobs.schedule[job] as number;
+    if (ref >= this.first) return this.end;
+    const shared = schedules.value(ref);
+    if (shared.own === undefined) return ref;
+    const own = windows.of(job);
+    const delayMs = shared.kind === "any" && shared.jitterMs !== undefined ? delayOf(jobs.idHash[job] as number, shared.jitterMs) : 0;
+    // Every start up to the next run gives the same runs.
+    const startMs = own.startMs <= this.fromMs ? 0 : Math.max(own.startMs, (jobs.dueAtMs[job] as number) - delayMs);
+    const endMs = shared.kind === "any" && shared.endMs !== undefined ? Math.min(own.endMs, this.untilMs) : this.untilMs;
+    if (startMs === 0 && endMs === this.untilMs && !hasOwnAnchor(shared)) return ref;
+    const name = `${ref} ${startMs} ${endMs} ${own.anchorMs}`;
+    const known = this.numbers.get(name);
+    if (known !== undefined) return known;
+    const number = this.first + this.groups.length;
+    if (number === this.end) this.isWhole = false;
+    else {
+      this.groups.push([ref, { startMs, endMs, anchorMs: own.anchorMs }]);
+      this.numbers.set(name, number);
+    }
+    return number;
+  }
+
+  /** One more than the highest number so far. */
+  get used(): number {
+    return this.first + this.groups.length;
+  }
+
+  /** The reference of the group's shared schedule. */
+  refOf(number: number): number {
+    return this.groups[number - this.first]?.[0] ?? number;
+  }
+
+  /** Returns undefined if the schedule was deleted after the table was scanned. */
+  scheduleOf(number: number): SharedSchedule | undefined {
+    const { schedules } = this.state;
+    const [ref, window] = this.groups[number - this.first] ?? [number, { startMs: 0, endMs: this.untilMs, anchorMs: 0 }];
+    return schedules.text(ref) === "" ? undefined : withWindow(schedules.value(ref), window);
   }
 }

@@ -17,6 +17,9 @@ import type { Answer, ExecutionView, MarkedAnswer, OperationView, Page, Query } 
 import type { GraphView } from "../../../jobs/views/chainviews.ts";
 import { searchBy } from "../../../jobs/views/searchtext.ts";
 import { wholeDefinition } from "../../../jobs/views/bodies.ts";
+import type { HistoryRow } from "../../../jobs/history.ts";
+import type { Owners } from "../owners.ts";
+import type { TableCounts } from "../stats/table-counts.ts";
 
 // oxfmt-ignore
 const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> = {
@@ -226,4 +229,68 @@ export function findDefinition(state: State, jobId: string, isWhole = false): De
   if (job !== 0) return definitionOf(state, job);
   const ended = findEnded(state, jobId);
   return ended && (isWhole ? wholeDefinition(state, ended) : decodeDefinition(ended.definition));
+}
+
+// Filters history records by their job. This happens before paging, so that pages are full. Each job's result is cached.
+// (S2) If finding a record's job would need a disk read, the record is let through here, and the list checks it later.
+
+type Holder = { readonly createdAtMs: number; readonly isSeen: boolean };
+
+export class SeenRecords {
+  private readonly state: State;
+  private readonly owners: Owners;
+  private readonly matches: (jobId: string) => boolean;
+  private readonly holders = new Map<number, Holder>();
+
+  constructor(state: State, owners: Owners, matches: (jobId: string) => boolean) {
+    this.state = state;
+    this.owners = owners;
+    this.matches = matches;
+  }
+
+  has(row: HistoryRow): boolean {
+    const holder = this.holders.get(row.job);
+    if (holder !== undefined && row.jobId === "" && row.endAtMs > holder.createdAtMs) return holder.isSeen;
+    const jobId = this.owners.known(row);
+    if (jobId === undefined) return true;
+    const isSeen = this.matches(jobId);
+    if (this.owners.present(row) === undefined) return isSeen;
+    this.holders.set(row.job, { createdAtMs: definitionOf(this.state, row.job).createdAtMs, isSeen });
+    return isSeen;
+  }
+}
+
+// Sums the kept counts of some namespaces, for callers who can see only those.
+
+/** `queues` has the number of running executions in each queue that the namespaces use. */
+type NamespaceCount = {
+  jobs: number;
+  running: number;
+  queued: number;
+  retrying: number;
+  sleeping: number;
+  /** Jobs whose last run failed or has an unknown outcome. */
+  failing: number;
+  readonly queues: Map<string, number>;
+};
+
+export class SpaceCounts {
+  private readonly tables: TableCounts;
+
+  constructor(tables: TableCounts) {
+    this.tables = tables;
+  }
+
+  async of(names: readonly string[]): Promise<NamespaceCount> {
+    await this.tables.catchUp();
+    const sum: NamespaceCount = { jobs: 0, running: 0, queued: 0, retrying: 0, sleeping: 0, failing: 0, queues: new Map() };
+    for (const tally of this.tables.tallies().filter(({ place }) => names.includes(place.namespace))) {
+      const { queue } = tally.place;
+      sum.jobs += tally.jobs;
+      sum.failing += tally.failing;
+      for (const kind of ["running", "queued", "retrying", "sleeping"] as const) sum[kind] += tally.count(kind);
+      sum.queues.set(queue, (sum.queues.get(queue) ?? 0) + tally.count("running"));
+    }
+    return sum;
+  }
 }

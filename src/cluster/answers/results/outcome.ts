@@ -2,7 +2,7 @@
 // A search reads the job and its live runs in its first step. Later steps follow history records, which never change. The outcome therefore
 // reflects a single point in time, even if log entries are applied between the steps.
 
-import { DAY_MS } from "../../../base/duration.ts";
+import { DAY_MS, HOUR_MS } from "../../../base/duration.ts";
 import { executionId } from "../../../base/token.ts";
 import { isSeries, type SpecSettings } from "../../../definition/spec.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
@@ -11,7 +11,7 @@ import { settingsOf, type Definition } from "../../../jobs/definition.ts";
 import { endings, type HistoryRow } from "../../../jobs/history.ts";
 import { wasLost } from "../../../jobs/lineage.ts";
 import { readChanges, type Turn } from "../../../jobs/past.ts";
-import type { AwaitedJob, OutcomeView, Receipt } from "../../../jobs/results.ts";
+import type { AwaitedJob, OutboxRow, OutcomeView, Receipt } from "../../../jobs/results.ts";
 import type { State } from "../../../jobs/state.ts";
 import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
@@ -26,10 +26,11 @@ import { showWaits } from "../../../jobs/views/steps.ts";
 import { limits } from "../../../limits.ts";
 import { rightsOf } from "../namespaces/visibility.ts";
 import type { HistoryReader } from "../stores.ts";
-import { isRecent, receiptOfRow } from "./outbox-rows.ts";
 import type { ProgressBoard } from "./progress.ts";
 import { lastErrorOf } from "../../../jobs/apply/alert-messages.ts";
 import { wholeDefinition } from "../../../jobs/views/bodies.ts";
+import { keyForLog, seenKey } from "../../../jobs/tables/keys.ts";
+import { settingNames } from "../../../jobs/tables/settings.ts";
 
 export type OutcomeSources = { readonly state: State; readonly history: Pick<HistoryReader, "record">; readonly progress: ProgressBoard };
 /** Yields after each history record, so that other work can go on. */
@@ -294,4 +295,32 @@ function everyNodeOutcome(state: State, { row, definition: { jobId }, spec, isOv
   const { status, copies } = withCopies(state, row, ended ? showEnded(state, ended, undefined) : showJob(state, row, undefined));
   if (!isOver) return { done: false, status };
   return status === "completed" ? withoutResult(status, advice) : { done: true, status, error: copies?.text ?? "the job was deleted" };
+}
+
+// Decides whether an outbox row has been applied, for a caller who waits for the result of that row's run.
+
+/** Whether the row is so new that its key can't have expired. */
+function isRecent(state: State, { writtenAtMs }: OutboxRow): boolean {
+  return state.clockMs - writtenAtMs < (limits.keyGenerations - 1) * HOUR_MS;
+}
+
+/** A row from before the upgrade may have been sent with a key that only its sender can look up. */
+function hasSharedKey(state: State, { writtenAtMs }: OutboxRow): boolean {
+  return writtenAtMs >= Number(state.settings.get(settingNames.sharedKeysSince));
+}
+
+/** Returns the receipt that the row's sender got. Undefined means that the job's current run is the one to wait for. */
+export function receiptOfRow(state: State, jobId: string, row: OutboxRow): Receipt | "unsent" | undefined {
+  const key = keyForLog(row.key);
+  const reply = key && seenKey(state, { scope: key.scope });
+  if (reply?.kind === "done" && reply.existing?.[0]?.status === "kept") return undefined;
+  if (reply?.kind === "done")
+    return reply.refused?.length ? "unsent" : { afterMs: 0, ordinal: 0, ...reply.existing?.[0], index: reply.index };
+  if (key !== undefined && hasSharedKey(state, row) && isRecent(state, row)) return "unsent";
+  // A `set` brings back any job that has ended, and an `enqueue` only a cancelled one.
+  const ended = findEnded(state, jobId);
+  if (ended === undefined || (key === undefined && ended.status !== "cancelled")) return undefined;
+  // If the writer's clock is ahead, a later cancellation looks like an earlier one, so that wait must end.
+  if (ended.status === "cancelled" && ended.isOnHold !== true && !isRecent(state, row)) return undefined;
+  return ended.endedAtMs < row.writtenAtMs || ended.isOnHold === true ? "unsent" : undefined;
 }

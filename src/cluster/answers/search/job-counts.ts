@@ -9,7 +9,7 @@ import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { Deletion } from "../../../jobs/tables/recent-deletions.ts";
 import type { JobFilter, Query } from "../../../jobs/views.ts";
-import type { StatusCounts, SurveyAnswer } from "../../../jobs/views/surveys.ts";
+import type { StatusCounts, SurveyAnswer } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
 import type { Owners } from "../owners.ts";

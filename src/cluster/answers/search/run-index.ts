@@ -11,7 +11,7 @@ import type { HistoryRow } from "../../../jobs/history.ts";
 import { givenUpRecords } from "../../../jobs/lost-runs.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
-import { findDeleted } from "../../../jobs/tables/deletedrows.ts";
+import { findDeleted } from "../../../jobs/tables/job-ids.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { decodeEarlier } from "../../../jobs/tables/placing.ts";
 import type { ExecutionFilter, JobFilter } from "../../../jobs/views.ts";

@@ -14,8 +14,7 @@ import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } 
 import { hasLabels } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
 import { MatchCache, nextCandidate, type SearchMatches, type PartMatches } from "./matchcache.ts";
-import { requiredHashes, mayHaveTraits, NameIndex, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
-import { searchHashes } from "./textfilter.ts";
+import { mayHaveTraits, NameIndex, requiredHashes, searchHashes, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
 
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 128;

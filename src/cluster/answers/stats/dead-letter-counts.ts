@@ -11,7 +11,7 @@ import { limits } from "../../../limits.ts";
 import { findSpec } from "../namespaces/visibility.ts";
 import type { Read } from "../slices.ts";
 import type { ColdPages } from "../stores.ts";
-import { errorPattern, normalizeError } from "./error-patterns.ts";
+import type { FailureSummary, FailureView } from "../../../jobs/followups.ts";
 
 const PREFIX = coldKeys.deadLetters;
 const END = `${PREFIX}\u{10ffff}`;
@@ -20,7 +20,7 @@ const SAMPLE_MAX = 2 * limits.dependantsNamedMax;
 /** Every place can have this many groups, however many the others have. */
 const GROUPS_MIN = 10;
 
-export type ErrorGroup = {
+type ErrorGroup = {
   readonly pattern: string;
   /** What `normalizeError` makes of all its errors, or undefined if they have differed. */
   normalized: string | undefined;
@@ -207,4 +207,130 @@ function addToSample(group: ErrorGroup, jobId: string): void {
   const { sample } = group;
   if ((sample.length === SAMPLE_MAX && jobId > (sample.at(-1) as string)) || sample.includes(jobId)) return;
   group.sample = [...sample, jobId].sort().slice(0, SAMPLE_MAX);
+}
+
+// Decides which errors are alike, so that they can be grouped.
+
+const PATTERN_MAX_CHARS = 200;
+
+/** Masks numbers and ids. HTTP statuses and exit codes are kept. `error_like` selects by this, so it must never mask more. */
+export function normalizeError(error: string): string {
+  return error.trim().replace(/\b((?:HTTP|exit code) \d+)|[0-9a-f]{8,}|\d+/gi, (_, cause?: string) => cause ?? "#");
+}
+
+/** The first alternative that matches wins. Each can begin only at the start of a word, which keeps the search linear. */
+const masks: Readonly<Record<string, RegExp>> = {
+  url: /(?<![\w+.-])[a-zA-Z][\w+.-]*:\/\/(?:[^\s"'<>]*[^\s"'<>.,:;!?)\]])?/,
+  email: /(?<![^\s"<>()[\]{},;:=@])[^\s"<>()[\]{},;:=@]+@[\p{L}\p{N}-]+(?:\.[\p{L}\p{N}-]+)*/u,
+  time: /\b\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d[\d:.]*(?:Z|[+-][\d:]+)?)?/,
+  address: /\b\d{1,3}(?:\.\d{1,3}){3}(?::\d+)?\b|(?<![\w:])\[?(?=[\da-f:]*\d)(?:[\da-f]{0,4}:){2,7}[\da-f]{1,4}\]?(?::\d+)?(?![\w:])/,
+  // An exit code or an HTTP status says what went wrong.
+  cause: /\b(?:exit code|HTTP) \d+/,
+  status: /(?:^|: |\b(?:HTTP\/[\d.]+|[Ss]tatus|[Cc]ode|[Ee]rror|with|returned)[ :=]{0,2})[45]\d\d(?![\w-]|\.\d)/,
+  // A long word with a digit, like a UUID or a hash, or a random text after a prefix, like cus_NffrFeUfNV.
+  id: /(?<![\w-])(?:(?=[\w-]*\d)(?=[\w-]*[A-Za-z])(?!\d+(?:ms|s)\b)[\w-]{8,}|[a-z]+_(?=[a-z]*[A-Z][a-z]*[A-Z])[A-Za-z]{10,}|[a-f]{8,}\b)/,
+  n: /\d+(?:[.,]\d+)*/,
+};
+const names = Object.keys(masks);
+const anyMask = new RegExp(names.map((name) => `(${masks[name]?.source})`).join("|"), "gu");
+
+/** Also masks URLs, addresses and times, as in "CRM rejected contact <email>: 422". */
+export function errorPattern(error: string): string {
+  const masked = error.replace(anyMask, (text, ...groups: unknown[]) => {
+    const name = names[groups.findIndex((group) => group !== undefined)];
+    return name === "cause" || name === "status" ? text : `<${name}>`;
+  });
+  return masked.replace(/\s+/g, " ").trim().slice(0, PATTERN_MAX_CHARS).toWellFormed();
+}
+
+// Groups dead letters by their errors: from the kept counts where those can tell, and otherwise one by one.
+
+type Letter = {
+  readonly jobId: string;
+  readonly jobType: string;
+  readonly error: string;
+  readonly endedAtMs: number;
+  readonly isPaused?: boolean;
+};
+type Group = { -readonly [Name in keyof FailureView]: FailureView[Name] } & { jobs: string[] };
+
+/** Collects dead letters, in id order. `isByType` groups them by type and pattern, instead of by `normalizeError`. */
+export class FailureGroups {
+  private readonly isByType: boolean;
+  private readonly groups = new Map<string, Group>();
+  private matching = 0;
+  private paused = 0;
+
+  constructor(isByType: boolean) {
+    this.isByType = isByType;
+  }
+
+  add({ jobId, jobType, error, endedAtMs, isPaused }: Letter): void {
+    this.matching++;
+    if (isPaused) this.paused++;
+    const pattern = this.isByType ? errorPattern(error) : undefined;
+    const key = pattern === undefined ? normalizeError(error) : JSON.stringify([jobType, pattern]);
+    const kind = pattern === undefined ? undefined : { jobType, pattern, oldestAtMs: endedAtMs };
+    const group = this.groups.get(key) ?? { error, count: 0, newestAtMs: 0, jobs: [], ...(kind && { kind }) };
+    if (this.groups.size < limits.errorKindsMax) this.groups.set(key, group);
+    group.count++;
+    group.newestAtMs = Math.max(group.newestAtMs, endedAtMs);
+    if (group.kind !== undefined && endedAtMs < group.kind.oldestAtMs) group.kind = { ...group.kind, oldestAtMs: endedAtMs };
+    if (group.jobs.length < limits.dependantsNamedMax) group.jobs.push(jobId);
+  }
+
+  summary(): FailureSummary {
+    const failures = [...this.groups.values()].sort((a, b) => b.count - a.count).slice(0, limits.errorGroupsMax);
+    return { matching: this.matching, paused: this.paused, failures };
+  }
+}
+
+/** The same error in several namespaces or queues. */
+type Merged = { readonly jobType: string; readonly parts: ErrorGroup[]; count: number; firstId: string };
+
+/** Returns undefined if the kept groups aren't the ones that were asked for, or some errors found no room among them. */
+export async function keptFailures(
+  { state, counts, read }: { readonly state: State; readonly counts: DeadLetterCounts; readonly read: Read },
+  selected: () => readonly PlaceLetters[],
+  isByType: boolean,
+): Promise<Pick<FailureSummary, "failures" | "matching"> | undefined> {
+  const before = largestGroups(selected(), isByType);
+  if (before === undefined) return undefined;
+  await counts.refill(
+    read,
+    before.flatMap(({ parts }) => parts),
+  );
+  const places = selected();
+  const failures = largestGroups(places, isByType)?.map(({ jobType, parts, count }): FailureView => {
+    const jobs = parts.flatMap(({ sample }) => sample).sort();
+    const { pattern } = parts[0] as ErrorGroup;
+    const times = parts.flatMap(({ endedAtMs }) => [endedAtMs.from(0), endedAtMs.last() ?? 0]).sort((a, b) => a - b);
+    return {
+      // A sample can run out again while it is refilled.
+      error: (jobs[0] === undefined ? undefined : findDeadLetter(state, jobs[0])?.error) ?? pattern,
+      count,
+      newestAtMs: times.at(-1) as number,
+      jobs: jobs.slice(0, limits.dependantsNamedMax),
+      ...(isByType && { kind: { jobType, pattern, oldestAtMs: times[0] as number } }),
+    };
+  });
+  return failures && { failures, matching: places.reduce((sum, { count }) => sum + count, 0) };
+}
+
+function largestGroups(places: readonly PlaceLetters[], isByType: boolean): Merged[] | undefined {
+  const merged = new Map<string, Merged>();
+  for (const { place, ungrouped, groups } of places) {
+    if (ungrouped > 0) return undefined;
+    for (const group of groups.values()) {
+      const key = isByType ? JSON.stringify([place.jobType, group.pattern]) : group.normalized;
+      if (key === undefined) return undefined;
+      const [firstId = "~"] = group.sample;
+      const known = merged.get(key) ?? { jobType: place.jobType, parts: [], count: 0, firstId };
+      merged.set(key, known);
+      known.parts.push(group);
+      known.count += group.endedAtMs.length;
+      if (firstId < known.firstId) known.firstId = firstId;
+    }
+  }
+  return [...merged.values()].sort((a, b) => b.count - a.count || (a.firstId < b.firstId ? -1 : 1)).slice(0, limits.errorGroupsMax);
 }

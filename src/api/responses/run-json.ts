@@ -1,10 +1,13 @@
-// Presents a run's steps.
+// Presents what a run's response has beyond its own fields: its steps, its job's details and its relatives.
 
 import { formatInstant } from "../../base/time.ts";
 import type { StepTimes } from "../../definition/steps.ts";
 import type { CallOutcome, SignalOutcome } from "../../definition/workflows.ts";
 import type { ExecutionView } from "../../jobs/views.ts";
 import type { ChildView, StepView, WaitView } from "../../jobs/views/attemptviews.ts";
+import type { StepInProgress } from "../../jobs/results.ts";
+import type { DetailsView } from "../../jobs/views/details.ts";
+import type { Relatives } from "../../definition/actions.ts";
 
 export function presentStepLog({ steps, waits, unread, calledBy, children, cancelEffects, failedStep: failed }: ExecutionView): object {
   return {
@@ -51,4 +54,47 @@ function shownOutcome(kind: "signal" | "call", stored: string): string | undefin
 
 function presentTimes({ startAtMs, endAtMs }: Omit<StepTimes, "attempt">): object {
   return { start_time: formatInstant(startAtMs), end_time: formatInstant(endAtMs) };
+}
+
+// A job's details as JSON.
+
+const instant = (atMs: number | undefined): string | undefined => (atMs === undefined ? undefined : formatInstant(atMs));
+const parsed = (text: string | undefined): unknown => (text ? JSON.parse(text) : undefined);
+
+export function presentDetails({ outcome, hook, deadLetter: letter, ...view }: DetailsView): object {
+  return {
+    status: view.status,
+    payload: view.payload,
+    superseded: view.isSuperseded || undefined,
+    created_at: instant(view.createdAtMs),
+    due_at: instant(view.dueAtMs),
+    started_at: instant(view.startedAtMs),
+    first_started_at: instant(view.firstStartedAtMs),
+    finished_at: instant(view.finishedAtMs),
+    next_run_at: instant(view.nextRunAtMs),
+    attempts: view.attempts,
+    error: view.error,
+    waiting_for: view.waitingFor,
+    parent_id: view.parentId,
+    outcome: outcome?.status,
+    result: parsed(outcome?.result),
+    result_omitted: outcome?.resultOmitted,
+    progress: parsed(view.progress),
+    current_step: presentCurrentStep(view.currentStep),
+    hook: hook && { name: hook.name, id: hook.jobId, status: hook.status, error: hook.error, waiting_for: hook.waitingFor },
+    dead_letter: letter && { error: letter.error, failed_at: instant(letter.failedAtMs), superseded: letter.isSuperseded },
+  };
+}
+
+export function presentCurrentStep(step: StepInProgress | undefined): object | undefined {
+  return step && { name: step.name, started_at: formatInstant(step.startedAtMs) };
+}
+
+/** A job's name and those above it, as JSON. */
+export function presentRelatives({ name, parent, ancestors }: Relatives): Record<string, unknown> {
+  return {
+    display_name: name,
+    ...(parent?.jobId !== undefined && { belongs_to: { job_id: parent.jobId, display_name: parent.name, role: parent.role } }),
+    ...(ancestors && { ancestors: ancestors.map(({ jobId, jobType, ...link }) => ({ job_id: jobId, job_type: jobType, ...link })) }),
+  };
 }
