@@ -3,7 +3,7 @@
 
 import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
-import { buffersToMove } from "./cluster/call-replies.ts";
+import { buffersToMove } from "./cluster/workers/call-replies.ts";
 import { Host } from "./cluster/host.ts";
 import { CertificateTerms } from "./cluster/members/certificateexpiry.ts";
 import { ClusterKey, fingerprintOf } from "./cluster/members/clusterkey.ts";
@@ -13,7 +13,7 @@ import type { PeerTransport } from "./cluster/transport.ts";
 import { readAdminToken } from "./config/admin-token.ts";
 import { noteAccepted, noteJoinedCluster } from "./config/identity.ts";
 import { Timings } from "./cluster/figures/timings.ts";
-import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
+import { RESTORED_PREFIX } from "./jobs/access/logins.ts";
 import { maxStateVersion } from "./jobs/versions.ts";
 import { loadTls } from "./net/certificates.ts";
 import { noMembership } from "./net/identity.ts";

@@ -23,7 +23,7 @@ import type { Contact } from "./config/identity.ts";
 import { ACCEPT_DAMAGE, advised, isDamage } from "./config/damage-advice.ts";
 import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
-import { RESTORED_PREFIX } from "./jobs/loginstate.ts";
+import { RESTORED_PREFIX } from "./jobs/access/logins.ts";
 import { limits } from "./limits.ts";
 import { backupLimits } from "./limits/backups.ts";
 import { setAside, takeOut } from "./storage/copies/aside.ts";

@@ -12,7 +12,7 @@ import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { beginEntry, writeCommand, type Command } from "../../src/jobs/command.ts";
 import { PlanWriter, resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";
-import { judge } from "../../src/planner/authorization.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import type { Entry } from "../../src/raft/types.ts";

@@ -4,7 +4,7 @@ import Type from "typebox";
 import type { TSchema } from "typebox";
 import { news } from "./responses/news-schema.ts";
 import { alertEvents, countingEnds } from "../definition/spec.ts";
-import { bulkActions } from "../jobs/tables/operations.ts";
+import { bulkActions } from "../jobs/operations/table.ts";
 import { waitReasons } from "../jobs/views.ts";
 import { nodeStates } from "../jobs/views/nodes.ts";
 import { codes as causeCodes } from "./why/codes.ts";

@@ -10,8 +10,8 @@ import type { BackupOptions, BackupStream } from "../base/backup-address.ts";
 import type { Inbox } from "../worker/email/inbox.ts";
 import type { CallDoor } from "../worker/remote/calls.ts";
 import type { WorkerDoor } from "../worker/remote/backend.ts";
-import type { LoginState } from "../jobs/loginstate.ts";
-import type { Principal } from "../jobs/tables/principals.ts";
+import type { LoginState } from "../jobs/access/logins.ts";
+import type { Principal } from "../jobs/access/principals.ts";
 import type { RefusedJob } from "../jobs/reply.ts";
 import type {
   Answered, Change, ChangeOrigin, ChangeReply, Consistency, MembershipRequest, MemberView, Query, Usage,

@@ -14,7 +14,7 @@ import { nextLink, pageLimit, pagesSummary, read } from "./reading.ts";
 import { executionsQuery, jobExecutionsQuery, logsQuery, noQuery, readQuery, verifying, wakeQuery } from "./schemas.ts";
 import type { ExecutionsQuery } from "./schemas.ts";
 import type { Permission } from "../jobs/access.ts";
-import { mayHear } from "../jobs/alert-rights.ts";
+import { mayHear } from "../jobs/alerts/rights.ts";
 import { executionFilterOf } from "./routes/list-filters.ts";
 
 export function executionRoutes(backend: Backend, followed: FollowedOutputs): readonly Route[] {

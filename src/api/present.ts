@@ -22,7 +22,7 @@ import { scheduleInWords } from "../schedule/words.ts";
 import { presentCurrentStep, presentDetails, presentRelatives, presentStepLog, presentWait } from "./responses/run-json.ts";
 import { presentTimes } from "./job-input/schedule.ts";
 import { newsForm } from "../worker/alerts/message.ts";
-import type { SkipView } from "../jobs/onerun.ts";
+import type { SkipView } from "../jobs/schedules/one-run.ts";
 import { presentEveryNode } from "./job-input/every-node.ts";
 
 const DAY_MS = 86_400_000;

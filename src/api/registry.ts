@@ -80,7 +80,7 @@ export type Reach = "body" | "job" | "execution" | "list" | "any" | "cluster";
 
 /**
  * `change`: true when it changes replicated state: failures then carry an outcome, and the Idempotency-Key is read. `audit`: "command"
- * where the change is written down with its own entry (planner/authorization.ts); else the action that is written down before it is done.
+ * where the change is written down with its own entry (planner/access/); else the action that is written down before it is done.
  * Of what work says of itself, once a second, it is "never".
  */
 type Written =

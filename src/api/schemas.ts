@@ -7,7 +7,7 @@ import type { Static, TOptional, TProperties, TSchema, TUnsafe } from "typebox";
 import { NAMESPACE, QUEUE_NAME } from "../definition/fields.ts";
 import { QUEUE } from "../definition/queues.ts";
 import { alertEvents, countingEnds } from "../definition/spec.ts";
-import { bulkActions } from "../jobs/tables/operations.ts";
+import { bulkActions } from "../jobs/operations/table.ts";
 import { limits } from "../limits.ts";
 import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";

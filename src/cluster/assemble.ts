@@ -46,7 +46,7 @@ import { Dropper } from "./bodies/dropper.ts";
 import { Repair } from "./bodies/repair.ts";
 import { Reclaimer } from "./upkeep/reclaimer.ts";
 import { Rewriter } from "./upkeep/rewriter.ts";
-import type { RetentionLag } from "../jobs/space.ts";
+import type { RetentionLag } from "../jobs/finished/space.ts";
 import { retentionDaysOf, retentionLag } from "../planner/retention.ts";
 import { LogAge, LogRetention } from "./upkeep/log-retention.ts";
 import { withWallClock } from "../system/wall-clock.ts";

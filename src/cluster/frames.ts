@@ -18,7 +18,7 @@ import type { HistoryFrame } from "./snapshots/historyfetch.ts";
 import type { ForwardId, Order } from "./leading/proposals.ts";
 import { decodeSnapshotFrame, encodeSnapshotFrame } from "./snapshots/snapshotframes.ts";
 import type { SnapshotFrame } from "./snapshots/snapshotframes.ts";
-import type { FromWorkers, ToWorkers } from "./attachedworkers.ts";
+import type { FromWorkers, ToWorkers } from "./workers/attached.ts";
 import type { HashFrame } from "./upkeep/statehashes.ts";
 import { decodeBodyFrame, encodeBodyFrame } from "./bodies/frames.ts";
 import type { BodyFrame } from "./bodies/frames.ts";

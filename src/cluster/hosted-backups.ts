@@ -2,7 +2,7 @@
 
 import type { ClosedSegment } from "../base/backup-address.ts";
 import { difference } from "../base/ranges.ts";
-import { rangeOf } from "../jobs/tables/segments.ts";
+import { rangeOf } from "../jobs/finished/segments.ts";
 import { storeLimits } from "../limits/stores.ts";
 import type { BodyStore, SegmentTable } from "../storage/bodies.ts";
 import type { System } from "../system.ts";

@@ -26,7 +26,7 @@ import type { ResultBatch } from "../worker/types.ts";
 import { TrustedClock } from "./time/clock.ts";
 import { Committed } from "./leading/committed.ts";
 import { Contact, Freshness } from "./members/contact.ts";
-import type { AttachedWorkers } from "./attachedworkers.ts";
+import type { AttachedWorkers } from "./workers/attached.ts";
 import { encodeFrame, laneOf, readableFrame } from "./frames.ts";
 import type { Frame } from "./frames.ts";
 import { Leadership } from "./leading/leadership.ts";
@@ -45,7 +45,7 @@ import { Steward } from "./leading/steward.ts";
 import { timed } from "./figures/timings.ts";
 import { watching } from "./watchers.ts";
 import { WakeTimer } from "./leading/waketimer.ts";
-import { WorkerMail } from "./workerrelay.ts";
+import { WorkerMail } from "./workers/relay.ts";
 import { BodyKeeper } from "./bodies/keeper.ts";
 
 export class Replica {

@@ -2,7 +2,7 @@
 // applied, or else at the end of the turn.
 
 import type { CallReply } from "../worker/remote/calls.ts";
-import { packReplies } from "./call-replies.ts";
+import { packReplies } from "./workers/call-replies.ts";
 import type { ChangeOutcome, CoreToFace } from "./port.ts";
 
 export class PendingReplies {

@@ -3,7 +3,7 @@
 import type { LeaderDesk } from "../dispatch/desk.ts";
 import type { Watcher } from "../jobs/state.ts";
 import type { WorkerSession } from "../worker/session.ts";
-import type { AttachedWorkers } from "./attachedworkers.ts";
+import type { AttachedWorkers } from "./workers/attached.ts";
 
 export type Listeners = {
   readonly session: WorkerSession | undefined;

@@ -159,7 +159,7 @@ export type ClassSpec = Values<typeof policyRows> & {
   readonly hasPayload: boolean;
   /** Absent: "default", and where a job was stored before classes had one. */
   readonly namespace?: string | undefined;
-  /** Its command was written without `admin@*` (planner/command-trust.ts). In a patch, false removes the mark. */
+  /** Its command was written without `admin@*` (planner/access/command-trust.ts). In a patch, false removes the mark. */
   readonly isUntrusted?: boolean | undefined;
 };
 

@@ -256,7 +256,7 @@ function ruleFrom(stored: StoredRule): RuleSpec {
 /**
  * Returns the key under which jobs share (intern) a schedule, or "" for a one-off job. The key of an interval omits the anchor time,
  * because each job's own due time already shows where its intervals begin. Dependent jobs and alerts don't share schedules. Their key is
- * used to link them to their triggers (apply/chains.ts). A series shares only what apply needs, and the rest is in its definition.
+ * used to link them to their triggers (chains/dependencies.ts). A series shares only what apply needs, and the rest is in its definition.
  */
 export function scheduleText(schedule: WhenSpec): string {
   if (schedule.kind === "at" || schedule.kind === "boot") return "";

@@ -1,7 +1,7 @@
 // Chooses a worker for each attempt that has a pod but no worker (H31).
 
-import { mayAdopt } from "../jobs/apply/applypods.ts";
-import type { Adoption } from "../jobs/pods.ts";
+import { mayAdopt } from "../jobs/pods/apply.ts";
+import type { Adoption } from "../jobs/pods/types.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 

@@ -5,7 +5,7 @@ import type { AttachFields } from "../jobs/attach.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
 import type { AttachRefusal } from "../worker/remote/messages.ts";
-import { isForeignName, namesAtQuota, quotaNamespaceOf } from "../jobs/scopedworkers.ts";
+import { isForeignName, namesAtQuota, quotaNamespaceOf } from "../jobs/access/scoped-workers.ts";
 
 /**
  * A worker's request to attach, which a member relays to the leader. `known` is the connection's latest session, according to the log

@@ -30,7 +30,7 @@ import { sessionEndText, type EndedSession } from "./session-ends.ts";
 import { unconfirmedStarts } from "./unconfirmed.ts";
 import { isUnreadable, unreadablePauseMs } from "./unreadable.ts";
 import { isUnavailable } from "../base/notstarted.ts";
-import { waitsWhileUnavailable } from "../jobs/target-waits.ts";
+import { waitsWhileUnavailable } from "../jobs/targets/rules.ts";
 
 /** What became of results beside verdicts, for as long as who made this lives. `refused`: by whose or which attempt they were of. */
 export class ResultCounts {

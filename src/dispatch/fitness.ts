@@ -4,7 +4,7 @@
 import type { ClassSpec } from "../definition/spec.ts";
 import { resultOutcome } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
-import { isWorkflow, logOf, waitsOf } from "../jobs/steps.ts";
+import { isWorkflow, logOf, waitsOf } from "../jobs/workflows/rules.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
 import type { UnfitNode } from "../jobs/views/unfit-nodes.ts";
 import { fitnessLimits } from "../limits/fitness.ts";

@@ -3,7 +3,7 @@
 
 import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import type { StepFault, TimelineStep } from "../definition/steps.ts";
-import type { DueSpan } from "./spans.ts";
+import type { DueSpan } from "./chains/spans.ts";
 
 /** Points to a finished execution in the history. `ending` is an index into `endings`, plus the flag `KEPT` if the run had a result. */
 export type EndRef = readonly [ordinal: number, ending: number];

@@ -6,10 +6,10 @@
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import { encodeAttach, encodeNodeUp } from "./attach.ts";
-import { encodeStep } from "./operationitems.ts";
+import { encodeStep } from "./operations/items.ts";
 import type { Actor, AuditTold, Command, DefinitionFields, JobRef, KeyUse, RestoredCommand } from "./commandtypes.ts";
-import { encodeBodyCommand, isOfBodies, type BodyCommand } from "./bodies.ts";
-import { erasureText, isOfErasures, type ErasureCommand } from "./erasure-commands.ts";
+import { encodeBodyCommand, isOfBodies, type BodyCommand } from "./finished/bodies.ts";
+import { erasureText, isOfErasures, type ErasureCommand } from "./erasures/commands.ts";
 
 export const commandKind = {
   bootstrap: 1,

@@ -3,10 +3,10 @@
 import type { StepWrite } from "../definition/steps.ts";
 import type { SavedProgress, StoredNewsEvent } from "./about.ts";
 import type { AttachFields, NodeUpFields } from "./attach.ts";
-import type { AuditEvent, Book } from "./auditrecord.ts";
-import type { StepFields } from "./operationitems.ts";
-import type { ErasureCommand } from "./erasure-commands.ts";
-import type { BodyCommand } from "./bodies.ts";
+import type { AuditEvent, Book } from "./access/audit-record.ts";
+import type { StepFields } from "./operations/items.ts";
+import type { ErasureCommand } from "./erasures/commands.ts";
+import type { BodyCommand } from "./finished/bodies.ts";
 import type { CallCopy } from "../base/call-copies.ts";
 
 /** Hashes of an Idempotency-Key and its body. `nameScope` scopes the key to the caller's name, `sharedScope` to nobody: see keyForLog(). */
@@ -199,7 +199,7 @@ export type Command =
   | { readonly kind: "calendar"; readonly key: KeyUse | undefined; readonly name: string; readonly by: string; readonly text: string }
   /** Sets new due times for jobs whose calendar has changed. The jobs are sent in batches, as they are for `redue` below. */
   | ({ readonly kind: "refresh"; readonly name: string; readonly index: number } & RedueFields)
-  /** Forgets rates and turns of concurrency keys (apply/forget-keys.ts). */
+  /** Forgets rates and turns of concurrency keys (keys/forget-keys.ts). */
   | { readonly kind: "forgetKeys"; readonly text: string }
   /** Gives the listed jobs their own key and window (apply/reclass.ts). */
   | { readonly kind: "unshare"; readonly text: string }

@@ -5,8 +5,7 @@ import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { endings } from "./history.ts";
 import type { JobSpec, SpecSettings } from "../definition/spec.ts";
 import { settingsFrom, specBytes, specFrom, specText } from "../definition/stored.ts";
-import { decodePlaced, encodePlaced, outlineSpec, PLACED_FORMAT } from "./endedrow.ts";
-import type { EndedFacts, Outline } from "./endedrow.ts";
+import { decodePlaced, encodePlaced, outlineSpec, PLACED_FORMAT, type EndedFacts, type Outline } from "./finished/row.ts";
 import { digest } from "../base/checksum.ts";
 
 export type Definition = {

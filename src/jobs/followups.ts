@@ -1,7 +1,7 @@
 // View types for dead letters, alerts, secrets and calendars.
 
-import type { LateMessage } from "./tables/alerts.ts";
-import type { CalendarFields, CalendarRow } from "./tables/calendars.ts";
+import type { LateMessage } from "./alerts/table.ts";
+import type { CalendarFields, CalendarRow } from "./schedules/calendars.ts";
 import type { JobSpec } from "../definition/spec.ts";
 import type { ByJob } from "./views/filters.ts";
 import type { CancelEffects } from "../definition/actions.ts";

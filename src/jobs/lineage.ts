@@ -6,7 +6,7 @@ import { hashText } from "../base/checksum.ts";
 import { supports } from "../base/state-versions.ts";
 import { tokenText } from "../base/token.ts";
 import type { Predecessor } from "./backups.ts";
-import { RESTORED_PREFIX } from "./loginstate.ts";
+import { RESTORED_PREFIX } from "./access/logins.ts";
 import type { Receipt } from "./results.ts";
 import type { State } from "./state.ts";
 import type { StoredHalt } from "./tables/groups.ts";

@@ -1,5 +1,5 @@
 // Records a job's most recent changes and who made them. Past pauses and schedules are used to explain why the job didn't run (H23). Since
-// state version 3, revisions and their undo data (undo.ts) are recorded too.
+// state version 3, revisions and their undo data are recorded too.
 // The records are stored inside the job's definition, which every change rewrites anyway. As a result, they need no extra row or disk read,
 // and they are deleted with the job.
 

@@ -4,7 +4,7 @@ import { supports } from "../base/state-versions.ts";
 import { splitKey, splitWindow, withWindow, type Window } from "../definition/per-job.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import type { State } from "./state.ts";
-import { keyIdOf, type KeyId } from "./tables/key-ids.ts";
+import { keyIdOf, type KeyId } from "./keys/ids.ts";
 
 /** `shared` is the text to intern. */
 export type PolicyParts = { readonly shared: string; readonly key?: KeyId | undefined; readonly window?: Window | undefined };

@@ -2,13 +2,13 @@
 
 import type { RepeatedWork } from "../definition/actions.ts";
 import { limits } from "../limits.ts";
-import { isOneOffJob } from "./events.ts";
+import { isOneOffJob } from "./schedules/events.ts";
 import type { State } from "./state.ts";
-import { logOf } from "./steps.ts";
-import { findDeadLetter } from "./tables/deadletters.ts";
+import { logOf } from "./workflows/rules.ts";
+import { findDeadLetter } from "./dead-letters/table.ts";
 import { definitionOf } from "./tables/definitionrows.ts";
 import { jobFlags } from "./tables/jobtable.ts";
-import { stepCount } from "./tables/steplogs.ts";
+import { stepCount } from "./workflows/step-logs.ts";
 
 export function triggerRepeats(state: State, job: number): RepeatedWork | undefined {
   const { links, everyNode } = state;

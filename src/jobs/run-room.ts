@@ -6,7 +6,7 @@ import { supports } from "../base/state-versions.ts";
 import { durableMax, rowsForDeeper, withReserve } from "./capacity.ts";
 import { refused, type Reply } from "./reply.ts";
 import type { State } from "./state.ts";
-import { liveRowsUsed } from "./steps.ts";
+import { liveRowsUsed } from "./workflows/rules.ts";
 import type { Space } from "./tables/groups.ts";
 import { jobFlags } from "./tables/jobtable.ts";
 

@@ -15,7 +15,7 @@ export const planLimits = {
   splits: 32_768,
   /** Runs set aside for a cancellation or pause. Each needs a look at its job's definition. */
   withholds: 512,
-  /** Gates that are tried, of each kind (planner/gates.ts). */
+  /** Gates that are tried, of each kind (planner/lines/gates.ts). */
   gates: 256,
   /** Flows that open gates let through and that then start nothing. */
   idleWakes: 1_024,

@@ -13,7 +13,7 @@ export const sharingLimits = {
   spareAlertSlots: 2,
   /** How many more rates, and turns, of concurrency keys are remembered than the cluster can have jobs. */
   keyTimesSpare: 4_096,
-  /** Once this many keys of a line can start a run, its further runs wait in a backlog (planner/line.ts). */
+  /** Once this many keys of a line can start a run, its further runs wait in a backlog (planner/lines/line.ts). */
   openKeyLinesMax: 16_384,
   /** How soon a key looks again when there was no room for its rate. */
   rateRoomRetryMs: 1_000,

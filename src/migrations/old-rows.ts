@@ -6,7 +6,7 @@ import { expireEnded, hasAged } from "../jobs/apply/applyretention.ts";
 import { reclass } from "../jobs/apply/reclass.ts";
 import { acquireSchedule, classFits } from "../jobs/policies.ts";
 import type { State } from "../jobs/state.ts";
-import { findDeadLetter } from "../jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../jobs/dead-letters/table.ts";
 import { findDeleted } from "../jobs/tables/job-ids.ts";
 import { moveEnded, storedEnded } from "../jobs/tables/endedrows.ts";
 import { limits } from "../limits.ts";

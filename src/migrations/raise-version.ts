@@ -2,18 +2,18 @@
 
 import { DAY_MS } from "../base/duration.ts";
 import { supports } from "../base/state-versions.ts";
-import { messageOf } from "../jobs/alertretry.ts";
-import { putBack } from "../jobs/apply/alert-messages.ts";
+import { messageOf } from "../jobs/alerts/retries.ts";
+import { putBack } from "../jobs/alerts/messages.ts";
 import { cancelLive } from "../jobs/apply/executions.ts";
-import { firstPlaceOf } from "../jobs/bodies.ts";
+import { firstPlaceOf } from "../jobs/finished/bodies.ts";
 import type { State } from "../jobs/state.ts";
 import { coldKeys } from "../jobs/tables/cold.ts";
-import { findDeadLetter } from "../jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../jobs/dead-letters/table.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { storeGoneWorker } from "../jobs/tables/gone-workers.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { settingNames } from "../jobs/tables/settings.ts";
-import { noteFiling } from "../jobs/tables/unfiled.ts";
+import { noteFiling } from "../jobs/finished/unfiled.ts";
 
 export function applyRaiseVersion(state: State, to: number): void {
   const from = state.version;

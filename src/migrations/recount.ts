@@ -3,7 +3,7 @@
 import { DAY_MS } from "../base/duration.ts";
 import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
-import { firstPlaceOf, segmentOf } from "../jobs/bodies.ts";
+import { firstPlaceOf, segmentOf } from "../jobs/finished/bodies.ts";
 import { decodeRow } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";
 import { coldKeys } from "../jobs/tables/cold.ts";

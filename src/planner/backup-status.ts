@@ -3,7 +3,7 @@
 import { formatInstant } from "../base/time.ts";
 import { BACKUP_JOB } from "../definition/backup-job.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
-import { lastErrorOf } from "../jobs/apply/alert-messages.ts";
+import { lastErrorOf } from "../jobs/alerts/messages.ts";
 import { backupRecord, destinationOf, lastResultAt, type BackupStatus } from "../jobs/backups.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { State } from "../jobs/state.ts";
@@ -11,7 +11,7 @@ import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { limits } from "../limits.ts";
 import { firstDue } from "./schedulebook.ts";
-import { skippingOf } from "./skips.ts";
+import { skippingOf } from "./schedules/skips.ts";
 
 const resultProblems = { unverified: "the last backup couldn't be verified", missing: "earlier backups are missing from the storage" };
 

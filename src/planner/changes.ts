@@ -4,19 +4,19 @@
 // (G2) A change that names what it was made from finds no job when that has become another one since: so apply refuses it, after it has
 //      looked for the key. Whoever asked reads the job again, and knows.
 
-import { givingUp } from "../jobs/bodies.ts";
+import { givingUp } from "../jobs/finished/bodies.ts";
 import { parseExecutionId } from "../base/token.ts";
 import { dropsOldRuns } from "../definition/misfire.ts";
 import { hashText } from "../base/checksum.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
-import { eventsOfId } from "../jobs/apply/recreate.ts";
+import { eventsOfId } from "../jobs/managed/recreate.ts";
 import { Bulk, mayReplace, schedulesIn } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
 import { classText, isSeriesText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
-import { awaitsRefresh } from "../jobs/refresh.ts";
+import { awaitsRefresh } from "../jobs/schedules/refresh.ts";
 import { isSeries, patched, setAsOf } from "../definition/spec.ts";
 import type { EventSpan, JobSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
@@ -24,27 +24,26 @@ import type { Change } from "../jobs/views.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import { IntervalSchedule } from "../schedule/interval.ts";
-import { withDays } from "./calendars.ts";
+import { withDays } from "./schedules/calendars.ts";
 import { planManaging } from "./managed.ts";
-import { isMisfire, misfireItems, missedItem, Owing, servedSince, unsureItem, type Served } from "./misfire.ts";
+import { isMisfire, misfireItems, missedItem, Owing, servedSince, unsureItem, type Served } from "./schedules/misfire.ts";
 import { operationCommand } from "./operations.ts";
 import { firstDue } from "./schedulebook.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { SkipAwareWriter, skipCommand } from "./skips.ts";
-import { lastDueOfCopies } from "../jobs/apply/conversion.ts";
-import { isInPausedQueue, isNodeAway, waitsThrough, afterAction } from "../jobs/breaks.ts";
-import type { SpecAfter } from "../jobs/breaks.ts";
-import { servedOnNodeSince } from "../jobs/everynode.ts";
+import { SkipAwareWriter, skipCommand } from "./schedules/skips.ts";
+import { lastDueOfCopies } from "../jobs/every-node/conversion.ts";
+import { afterAction, isInPausedQueue, isNodeAway, waitsThrough, type SpecAfter } from "../jobs/schedules/breaks.ts";
+import { servedOnNodeSince } from "../jobs/every-node/rules.ts";
 import { ByteWriter, joinBytes } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept, type UpsertTarget } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
-import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workflow-changes.ts";
+import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workflows.ts";
 import { labelsAfterSet, relabeled, withParentsKeep } from "./inherited.ts";
 import { withLabels } from "../jobs/families/inheritance.ts";
-import { eraseFields } from "../jobs/erasure-commands.ts";
-import { eventsAtChange, lastSettledMs, withdrawals } from "./series.ts";
-import { currentSequence } from "../jobs/apply/continued-runs.ts";
+import { eraseFields } from "../jobs/erasures/commands.ts";
+import { eventsAtChange, lastSettledMs, withdrawals } from "./schedules/series.ts";
+import { currentSequence } from "../jobs/workflows/continued-runs.ts";
 
 const absent: JobRef = { job: 0, generation: 0, revision: 0 };
 

@@ -4,7 +4,7 @@ import { BUILT_IN_TYPES } from "../definition/job-types.ts";
 import type { ClassSpec } from "../definition/spec.ts";
 import { resultOutcome, ResultWriter } from "../jobs/items.ts";
 import { lane, type State } from "../jobs/state.ts";
-import { countedAttempts } from "../jobs/steps.ts";
+import { countedAttempts } from "../jobs/workflows/rules.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 import { retryAt } from "./retry.ts";

@@ -2,22 +2,22 @@
 // those of planner.ts.
 
 import { isFull, isOnHold } from "../jobs/apply/admission.ts";
-import { readyNodeOf, servedOnNodeSince } from "../jobs/everynode.ts";
+import { readyNodeOf, servedOnNodeSince } from "../jobs/every-node/rules.ts";
 import type { State } from "../jobs/state.ts";
 import { isBounded, type ShardClass } from "../jobs/tables/classes.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
-import type { Claims } from "./claims.ts";
-import { hasWaitedForLimit, type Flow, type RunLine } from "./line.ts";
-import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./misfire.ts";
-import type { Pools } from "./pools.ts";
+import type { Claims } from "./lines/claims.ts";
+import { hasWaitedForLimit, type Flow, type RunLine } from "./lines/line.ts";
+import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./schedules/misfire.ts";
+import type { Pools } from "./placement/pools.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
-import type { SkipAwareWriter } from "./skips.ts";
+import type { SkipAwareWriter } from "./schedules/skips.ts";
 import type { Targets } from "./targets.ts";
 import type { ClassSpec } from "../definition/spec.ts";
-import { hasNoNode, needsOfNode, pausesWithoutNode } from "../jobs/breaks.ts";
-import { skipsNext } from "./series.ts";
+import { hasNoNode, needsOfNode, pausesWithoutNode } from "../jobs/schedules/breaks.ts";
+import { skipsNext } from "./schedules/series.ts";
 
 /** The parts of the planner that this uses. */
 type Planning = {

@@ -2,9 +2,9 @@
 
 import type { Permission, Rights } from "../jobs/access.ts";
 import type { AuditTold, Command, KeyUse } from "../jobs/command.ts";
-import { EVERYWHERE, ownCommit } from "../jobs/managed.ts";
+import { EVERYWHERE, ownCommit } from "../jobs/managed/types.ts";
 import type { State } from "../jobs/state.ts";
-import { findSet } from "../jobs/tables/managedrows.ts";
+import { findSet } from "../jobs/managed/table.ts";
 import type { Change, StepChange } from "../jobs/views.ts";
 import { splitScheduleSet } from "../definition/managers.ts";
 

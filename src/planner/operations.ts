@@ -4,14 +4,14 @@ import { formatInstant } from "../base/time.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
 import { settingsOf } from "../jobs/definition.ts";
-import { JobRangeWriter, decodeRanges } from "../jobs/operationitems.ts";
+import { JobRangeWriter, decodeRanges } from "../jobs/operations/items.ts";
 import type { State } from "../jobs/state.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
-import { selectsDeadLetters, type OperationFields, type Selection } from "../jobs/tables/operations.ts";
+import { selectsDeadLetters, type OperationFields, type Selection } from "../jobs/operations/table.ts";
 import type { Change } from "../jobs/views.ts";
-import { mayHaveEvents, recordedEvents } from "../jobs/events.ts";
-import { withDays } from "./calendars.ts";
+import { mayHaveEvents, recordedEvents } from "../jobs/schedules/events.ts";
+import { withDays } from "./schedules/calendars.ts";
 import { firstDue } from "./schedulebook.ts";
 
 type OperationChange = Extract<Change, { kind: "operate" | "backfill" | "end_operation" }>;

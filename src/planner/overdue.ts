@@ -8,13 +8,13 @@ import { specOf } from "../jobs/definition.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
-import { matches, type AlertRow } from "../jobs/tables/alerts.ts";
+import { matches, type AlertRow } from "../jobs/alerts/table.ts";
 import type { State } from "../jobs/state.ts";
 import { executionWaitsFor, jobWaitsFor } from "../jobs/views/waiting.ts";
 import { executionId } from "../base/token.ts";
 import { limits } from "../limits.ts";
 import { awaitsResume } from "../jobs/apply/admission.ts";
-import { skipsNext } from "./series.ts";
+import { skipsNext } from "./schedules/series.ts";
 
 /** How many table rows and job definitions to read between yields. Each batch takes well under a millisecond. */
 const ROWS_PER_PART = 262_144;

@@ -1,6 +1,6 @@
 // The planner's record of a proposed log entry, kept until the entry is applied or lost (planner.ts, P1).
 
-import type { Flow, RunLine } from "./line.ts";
+import type { Flow, RunLine } from "./lines/line.ts";
 
 /** The items that were proposed in one log entry, along with the due time or attempt that each item was based on. */
 export type Planned = {

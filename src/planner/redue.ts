@@ -2,7 +2,7 @@
 // schedules say instead. A bounded number of rows at a time; how far this is, is replicated, so that the next leader goes on.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
-import { mayHaveEvents } from "../jobs/events.ts";
+import { mayHaveEvents } from "../jobs/schedules/events.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";

@@ -13,15 +13,15 @@ import { withWindow } from "../definition/per-job.ts";
 import type { Window } from "../definition/per-job.ts";
 import type { EventSpan, ScheduleSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
-import type { CalendarRow } from "../jobs/tables/calendars.ts";
+import type { CalendarRow } from "../jobs/schedules/calendars.ts";
 import { limits } from "../limits.ts";
-import { calendarFor, withDays } from "./calendars.ts";
+import { calendarFor, withDays } from "./schedules/calendars.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { NEXT_RUN } from "../jobs/tables/skips.ts";
-import { isRecorded, isSeriesJob, mayHaveEvents } from "../jobs/events.ts";
+import { NEXT_RUN } from "../jobs/schedules/skips.ts";
+import { isRecorded, isSeriesJob, mayHaveEvents } from "../jobs/schedules/events.ts";
 import { Series, ZONE_SHIFT_MAX_MS } from "../schedule/series.ts";
-import { seriesOf } from "./series.ts";
-import { afterEndRule } from "../jobs/apply/afterend.ts";
+import { seriesOf } from "./schedules/series.ts";
+import { afterEndRule } from "../jobs/schedules/after-end.ts";
 
 /** Due times that were missed: how many, the last, and the last but one (0 if there is none). `more`: the bound was reached. */
 export type MissedRange = { readonly count: number; readonly lastMs: number; readonly beforeLastMs: number; readonly more: boolean };

@@ -10,14 +10,14 @@ import { PlanWriter, ResultCursor, resultOutcome } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { pauseOf } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { isParked, isWoken, targetOfJob, targetOfRun, targetWaitMs, waitLeftMs } from "../jobs/target-waits.ts";
+import { isParked, isWoken, targetOfJob, targetOfRun, targetWaitMs, waitLeftMs } from "../jobs/targets/rules.ts";
 import { eligibleNodes } from "../jobs/views/waiting.ts";
 import { targetLimits } from "../limits/targets.ts";
-import type { RunLine } from "./line.ts";
+import type { RunLine } from "./lines/line.ts";
 import { supports } from "../base/state-versions.ts";
-import { freedSlots, isUnanswered, targetOfRequest } from "../jobs/unanswered.ts";
+import { freedSlots, isUnanswered, targetOfRequest } from "../jobs/targets/unanswered.ts";
 import { limits } from "../limits.ts";
-import { add, type Reserved } from "./reserved.ts";
+import { add, type Reserved } from "./placement/reserved.ts";
 
 type Usable = (session: number) => boolean;
 type Report = { readonly targets: ReadonlySet<string>; readonly atMs: number };

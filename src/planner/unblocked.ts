@@ -1,6 +1,6 @@
 // Predicts which dependent jobs will be unblocked by the results in a log entry. The same entry can then start those jobs, which saves one
 // entry per step of a chain. A wrong guess has no effect. If the prediction misses a job, the job starts in the usual way
-// (jobs/apply/chains.ts).
+// (jobs/chains/dependencies.ts).
 
 import { resultOutcome, type ResultCursor } from "../jobs/items.ts";
 import { countingEnds } from "../definition/spec.ts";

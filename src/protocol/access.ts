@@ -3,7 +3,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { roles } from "../jobs/access.ts";
-import { books } from "../jobs/auditrecord.ts";
+import { books } from "../jobs/access/audit-record.ts";
 import { limits } from "../limits.ts";
 import { consistency, input, instant, text } from "./schema-parts.ts";
 

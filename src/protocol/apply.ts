@@ -3,7 +3,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import type { ErrorCode } from "../base/errors.ts";
-import { itemKinds } from "../jobs/managed.ts";
+import { itemKinds } from "../jobs/managed/types.ts";
 import { limits } from "../limits.ts";
 import type { Input, Override } from "./derive.ts";
 import { closed, consistency, count, errorReason, input, text } from "./schema-parts.ts";

@@ -8,7 +8,7 @@ export type CronFields = {
   /** 1 to 12. */
   readonly months: readonly number[];
   readonly rules: DayRules;
-  /** The day masks that days.ts precomputes from `rules`. */
+  /** The day masks that are precomputed from `rules`. */
   readonly days: Int32Array;
   readonly elapsed: boolean;
 };

@@ -7,8 +7,8 @@
 import { PawlError } from "../base/errors.ts";
 import { allAtOnce, type Parts, type Rewrite } from "../base/parts.ts";
 import { difference, intersection, rangeAt, sizeOf, union, type Range, type Ranges } from "../base/ranges.ts";
-import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/bodies.ts";
-import { rangeOf, type Segments } from "../jobs/tables/segments.ts";
+import { indexEntry, segmentOf, type Body, type BodyReader, type BodySink } from "../jobs/finished/bodies.ts";
+import { rangeOf, type Segments } from "../jobs/finished/segments.ts";
 import { limits } from "../limits.ts";
 import { BodyFile, FOLDER } from "./bodies/bodyfile.ts";
 import { encodeFrame, framesIn, type PackedFrame } from "./bodies/bodyframe.ts";

@@ -1,7 +1,7 @@
 // Removes old versions of rows from the state's files, for a wipe (H35, H53). Most of a large state is small rows for finished jobs, which
 // hold nothing that an erasure takes. Those ranges aren't compacted, except where a job's row once held its definition.
 
-import { mayHoldDefinition } from "../jobs/endedrow.ts";
+import { mayHoldDefinition } from "../jobs/finished/row.ts";
 import { coldKeys } from "../jobs/tables/cold.ts";
 import { erasureLimits } from "../limits/erasure.ts";
 import type { Kv } from "./disk.ts";

@@ -32,7 +32,7 @@ import type { SimulatedClock } from "./clock.ts";
 import { verdictsOf } from "../handler/step-batches.ts";
 import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.ts";
 import { withChild } from "../api/workers/children.ts";
-import { nextTendingMs } from "../planner/workflow-changes.ts";
+import { nextTendingMs } from "../planner/workflows.ts";
 import type { HistoryReader } from "../cluster/answers/stores.ts";
 import type { HistoryRow, HistorySink } from "../jobs/history.ts";
 import type { ColdRows } from "../jobs/tables/cold.ts";

@@ -5,7 +5,7 @@
 
 import type { RunOutcome } from "../handler/host.ts";
 import type { HostedAttempt } from "../handler/run.ts";
-import type { Alternative, EndedTokens, PodRef } from "../jobs/pods.ts";
+import type { Alternative, EndedTokens, PodRef } from "../jobs/pods/types.ts";
 import type { Usage } from "../jobs/views.ts";
 import type { Briefing } from "./alerts/context.ts";
 import type { SecretOf } from "./secrets/references.ts";

@@ -1,7 +1,7 @@
 // Reports an attempt's pod to the cluster: which pod it is, and why it is waiting (H31). The worker retries each write until the cluster
 // accepts or rejects it, or the attempt ends.
 
-import type { Alternative, PodAttempt, PodRef, PodTakeover, PodWrite } from "../jobs/pods.ts";
+import type { Alternative, PodAttempt, PodRef, PodTakeover, PodWrite } from "../jobs/pods/types.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import type { PodHost } from "./executor.ts";

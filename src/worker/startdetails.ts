@@ -8,7 +8,7 @@ import type { LastAttempt, StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
 import { payloadJsonIn, settingsFrom, specFrom } from "../definition/stored.ts";
-import type { Alternative, PodTakeover } from "../jobs/pods.ts";
+import type { Alternative, PodTakeover } from "../jobs/pods/types.ts";
 import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
 import type { InputValues } from "../definition/inputs.ts";

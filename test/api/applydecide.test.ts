@@ -8,7 +8,7 @@ import type { Requester } from "../../src/api/access/authentication.ts";
 import { patched, type JobPatch, type JobSpec } from "../../src/definition/spec.ts";
 import { classText } from "../../src/definition/stored.ts";
 import { everything } from "../../src/jobs/access.ts";
-import type { ManagedJobState } from "../../src/jobs/managed.ts";
+import type { ManagedJobState } from "../../src/jobs/managed/types.ts";
 import { NOON } from "../jobs/machine.ts";
 
 const known = { jobTypes: () => ["noop", "other"], validatePayload: () => undefined };

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { erasureRoutes } from "../../src/api/routes/erasures.ts";
-import type { Erase } from "../../src/jobs/erasure-commands.ts";
+import type { Erase } from "../../src/jobs/erasures/commands.ts";
 import type { Erased } from "../../src/protocol/erasures.ts";
 import { BodyPlay } from "../jobs/bodyplay.ts";
 

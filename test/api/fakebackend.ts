@@ -16,13 +16,13 @@ import { Bulk } from "../../src/jobs/bulk.ts";
 import type { RefusedJob } from "../../src/jobs/reply.ts";
 import { Groups } from "../../src/jobs/tables/groups.ts";
 import type { StoredHalt } from "../../src/jobs/tables/groups.ts";
-import type { Principal } from "../../src/jobs/tables/principals.ts";
+import type { Principal } from "../../src/jobs/access/principals.ts";
 import type { DemandView } from "../../src/jobs/views/demand.ts";
 import { NodeRegistry } from "../../src/jobs/tables/nodes.ts";
 import { settingNames, Settings } from "../../src/jobs/tables/settings.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
-import type { SpaceView } from "../../src/jobs/space.ts";
+import type { SpaceView } from "../../src/jobs/finished/space.ts";
 
 const NOW_MS = 1_700_000_000_000;
 

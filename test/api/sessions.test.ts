@@ -6,7 +6,7 @@ import type { LightMyRequestResponse } from "fastify";
 import { Logins, Signers } from "../../src/api/access/login-tokens.ts";
 import { createApi, type Api } from "../../src/api/server.ts";
 import { PawlError } from "../../src/base/errors.ts";
-import { epochOf, RESTORED_PREFIX } from "../../src/jobs/loginstate.ts";
+import { epochOf, RESTORED_PREFIX } from "../../src/jobs/access/logins.ts";
 import { limits } from "../../src/limits.ts";
 import { NOW_MS, TOKEN, face, type Face } from "./harness.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { EarlyRemoval } from "../../src/jobs/space.ts";
+import type { EarlyRemoval } from "../../src/jobs/finished/space.ts";
 import { fakeCluster } from "./fakebackend.ts";
 import { ask, face } from "./harness.ts";
 

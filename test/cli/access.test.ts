@@ -7,7 +7,7 @@ import { test } from "node:test";
 import type { AuditRecord } from "../../src/client/index.ts";
 import { verifyChain } from "../../src/cli/commands/audit.ts";
 import { findConnection } from "../../src/cli/connection.ts";
-import { Audit } from "../../src/jobs/tables/audit.ts";
+import { Audit } from "../../src/jobs/access/audit-log.ts";
 import { fakeServer, folder, ranWith } from "./helpers.ts";
 
 const UNTIL = "2026-12-21T09:30:00.000Z";

@@ -10,7 +10,7 @@ import { applyAll } from "../../src/cluster/recovery/outlook.ts";
 import { claimIdentity } from "../../src/config/identity.ts";
 import { writeKnownMembers } from "../../src/config/known-members.ts";
 import { readStandstill, writeStandstill } from "../../src/config/standstill.ts";
-import { refOfJob } from "../../src/jobs/everynode.ts";
+import { refOfJob } from "../../src/jobs/every-node/rules.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { findJob } from "../../src/jobs/tables/job-ids.ts";
 import { limits } from "../../src/limits.ts";

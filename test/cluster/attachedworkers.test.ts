@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AttachedWorkers, type FromWorkers } from "../../src/cluster/attachedworkers.ts";
+import { AttachedWorkers, type FromWorkers } from "../../src/cluster/workers/attached.ts";
 import { watching } from "../../src/cluster/watchers.ts";
 import type { HeldAttempt } from "../../src/jobs/attach.ts";
 import { ResultCursor, resultOutcome } from "../../src/jobs/items.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { packReplies, unpackReplies } from "../../src/cluster/call-replies.ts";
+import { packReplies, unpackReplies } from "../../src/cluster/workers/call-replies.ts";
 import type { CallReply } from "../../src/worker/remote/calls.ts";
 
 function taken(id: number, count: number): CallReply {

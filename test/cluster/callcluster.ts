@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { PawlError } from "../../src/base/errors.ts";
-import { HttpWorkers } from "../../src/cluster/httpworkers.ts";
+import { HttpWorkers } from "../../src/cluster/workers/http.ts";
 import type { Answering } from "../../src/cluster/leading/proposals.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";

@@ -11,7 +11,7 @@ import type { ColdPages } from "../../src/cluster/answers/stores.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { DeadLetterQuery, FailureSummary } from "../../src/jobs/followups.ts";
 import type { PlaceFilter } from "../../src/jobs/places.ts";
-import { putDeadLetter, findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { putDeadLetter, findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import type { JobTypeView } from "../../src/jobs/views/job-types.ts";
 import { limits } from "../../src/limits.ts";
 import { realSystem } from "../../src/system.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HttpWorkers } from "../../src/cluster/httpworkers.ts";
+import { HttpWorkers } from "../../src/cluster/workers/http.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";

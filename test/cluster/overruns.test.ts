@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
-import { AttachedWorkers, type FromWorkers } from "../../src/cluster/attachedworkers.ts";
+import { AttachedWorkers, type FromWorkers } from "../../src/cluster/workers/attached.ts";
 import { decodeWorkerMessage, encodeWorkerMessage } from "../../src/dispatch/messages.ts";
 import { cancelLive } from "../../src/jobs/apply/executions.ts";
 import { limits } from "../../src/limits.ts";

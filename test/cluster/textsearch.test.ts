@@ -10,7 +10,7 @@ import { Rights } from "../../src/jobs/access.ts";
 import { endExecution } from "../../src/jobs/apply/executions.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { endings } from "../../src/jobs/history.ts";
-import type { OperationRow } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow } from "../../src/jobs/operations/table.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { limits } from "../../src/limits.ts";

@@ -16,7 +16,7 @@ import { auditCommand, auditQuery, toDateTimeInput, describeOrigin, describeActi
 import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
 import { readFileSync } from "node:fs";
 import { PAGE, bookQueries, mergeBooks } from "../../src/dashboard/access/audit-records.ts";
-import { bulkActions } from "../../src/jobs/tables/operations.ts";
+import { bulkActions } from "../../src/jobs/operations/table.ts";
 
 const nowMs = Date.parse("2026-02-12T10:00:00Z");
 

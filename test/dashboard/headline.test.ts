@@ -14,7 +14,7 @@ import type { HealthFacts } from "../../src/jobs/health/facts.ts";
 import { stateFacts, waitFacts } from "../../src/jobs/health/state-facts.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { JobView, Waits } from "../../src/jobs/views.ts";
-import { CalendarRefresh } from "../../src/planner/refresh.ts";
+import { CalendarRefresh } from "../../src/planner/schedules/refresh.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem } from "../../src/system.ts";
 import { queriesOf } from "../cluster/answering.ts";

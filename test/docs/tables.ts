@@ -23,7 +23,7 @@ import { toldMetrics } from "../support/told.ts";
 import { bounds, valueOf } from "./limits.ts";
 import type { Page } from "./pages.ts";
 import { remedies } from "./remedies.ts";
-import { dataPlaces, fates } from "../../src/jobs/erasure-commands.ts";
+import { dataPlaces, fates } from "../../src/jobs/erasures/commands.ts";
 
 const told = families(await toldMetrics());
 

@@ -41,7 +41,7 @@ function allTexts(): ProgramText[] {
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
   // Skip messages that are stored in the replicated state, because their wording can't be changed. Users see a reworded version from
   // src/api/responses/stored-errors.ts.
-  const stored = ["src/jobs/apply/applycalendars.ts"];
+  const stored = ["src/jobs/schedules/apply-calendars.ts"];
   return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
 }
 

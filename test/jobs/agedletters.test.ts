@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { HOUR, hourly, Machine, NOON, spec } from "./machine.ts";
 
 function afterRetention(version: number): Machine {

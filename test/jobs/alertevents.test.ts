@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { countEvents, type StoredNewsEvent } from "../../src/jobs/about.ts";
-import { mergeEvents, subjectOf, unlistedCount, withEvent, type AlertRow, type Listing } from "../../src/jobs/tables/alerts.ts";
+import { mergeEvents, subjectOf, unlistedCount, withEvent, type AlertRow, type Listing } from "../../src/jobs/alerts/table.ts";
 import { limits } from "../../src/limits.ts";
 import { lineOf } from "../../src/worker/alerts/message.ts";
 import { everySecond, Machine, SECOND, spec } from "./machine.ts";

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { AttachFields, HeldAttempt } from "../../src/jobs/attach.ts";
 import { at, Machine, NOON, spec } from "./machine.ts";
 import { attachRefusal } from "../../src/dispatch/attaching.ts";
-import { scopedTypes } from "../../src/jobs/scopedworkers.ts";
+import { scopedTypes } from "../../src/jobs/access/scoped-workers.ts";
 import { knownTypes } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { backupJobSpec } from "../../src/api/backups/routes.ts";
 import { executionId } from "../../src/base/token.ts";
 import { BACKUP_JOB as jobId, BACKUP_SECRET, BACKUP_TYPE, SYSTEM_NAMESPACE } from "../../src/definition/backup-job.ts";
-import { judge } from "../../src/planner/authorization.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
 import { backupStatus } from "../../src/planner/backup-status.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";

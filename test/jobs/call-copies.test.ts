@@ -7,7 +7,7 @@ import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
-import { judge } from "../../src/planner/authorization.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, HOUR, Machine, NOON, spec } from "./machine.ts";

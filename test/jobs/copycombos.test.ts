@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WhenSpec } from "../../src/definition/spec.ts";
-import type { SkipChange } from "../../src/jobs/onerun.ts";
+import type { SkipChange } from "../../src/jobs/schedules/one-run.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/authorization.ts";
-import { skippingOf } from "../../src/planner/skips.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
+import { skippingOf } from "../../src/planner/schedules/skips.ts";
 import { boot, everywhere, Play, web } from "./copyplay.ts";
 import { at, HOUR, hourly, NOON, SECOND, spec } from "./machine.ts";
 

@@ -11,7 +11,7 @@ import { withCopies } from "../../src/jobs/views/copies.ts";
 import { showEnded, showJob } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
-import { planCopies } from "../../src/planner/copies.ts";
+import { planCopies } from "../../src/planner/every-node.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Leader } from "../planner/leader.ts";
 import { Machine, spec } from "./machine.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobPatch, WhenSpec } from "../../src/definition/spec.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";

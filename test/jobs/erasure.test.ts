@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { planScrub } from "../../src/cluster/answers/erasure-plans.ts";
-import { sharedRows } from "../../src/jobs/apply/applyerasures.ts";
+import { sharedRows } from "../../src/jobs/erasures/apply.ts";
 import { BulkWriter, Bulk } from "../../src/jobs/bulk.ts";
-import type { ErasurePlan } from "../../src/jobs/erasure-commands.ts";
+import type { ErasurePlan } from "../../src/jobs/erasures/commands.ts";
 import type { Reply } from "../../src/jobs/reply.ts";
-import { addAbout } from "../../src/jobs/apply/chains.ts";
+import { addAbout } from "../../src/jobs/chains/dependencies.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS } from "../../src/jobs/tables/definitionrows.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";

@@ -6,7 +6,7 @@ import { DAY_MS } from "../../src/base/duration.ts";
 import { databaseUse, planDrop } from "../../src/cluster/bodies/drop-plan.ts";
 import { judgeHealth } from "../../src/jobs/health/conditions.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
-import type { DatabaseUse, DropPlan } from "../../src/jobs/space.ts";
+import type { DatabaseUse, DropPlan } from "../../src/jobs/finished/space.ts";
 import { retentionLag } from "../../src/planner/retention.ts";
 import { coldOf, historyOf, queriesOf } from "../cluster/answering.ts";
 import { BodyPlay } from "./bodyplay.ts";

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { after } from "./chainplay.ts";
 import { at, hourly, HOUR, Machine, NOON, spec } from "./machine.ts";
 

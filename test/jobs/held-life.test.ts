@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { knownSequence } from "../../src/jobs/apply/continued-runs.ts";
+import { knownSequence } from "../../src/jobs/workflows/continued-runs.ts";
 import { BulkWriter, withMode } from "../../src/jobs/bulk.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { Shop } from "../planner/shop.ts";
 import { at, HOUR, spec } from "./machine.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { HookPayload } from "../../src/base/abilities.ts";
 import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
 import { specOf } from "../../src/jobs/definition.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { amounts } from "./copyplay.ts";

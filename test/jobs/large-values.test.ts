@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stepSizeProblem } from "../../src/definition/steps.ts";
 import { ResultCursor, ResultWriter, resultOutcome, resultsAreWhole, splitResults } from "../../src/jobs/items.ts";
-import { valueSizes } from "../../src/jobs/steps.ts";
+import { valueSizes } from "../../src/jobs/workflows/rules.ts";
 import { limits } from "../../src/limits.ts";
 import { Shop } from "../planner/shop.ts";
 import { HOUR, Machine, NOON, at, spec } from "./machine.ts";

@@ -19,7 +19,7 @@ import { ignoring, lane, State, timerMemory } from "../../src/jobs/state.ts";
 import type { Capacity } from "../../src/jobs/state.ts";
 import { MemoryRows as MapRows } from "../../src/testing/cluster.ts";
 import { Wheel } from "../../src/wheel/wheel.ts";
-import { MemoryBodies } from "../../src/jobs/bodies.ts";
+import { MemoryBodies } from "../../src/jobs/finished/bodies.ts";
 
 export { MapRows };
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { News } from "../../src/jobs/about.ts";
 import type { PlanWriter } from "../../src/jobs/items.ts";
 import type { ClassSpec } from "../../src/definition/spec.ts";
-import type { AlertRow } from "../../src/jobs/tables/alerts.ts";
+import type { AlertRow } from "../../src/jobs/alerts/table.ts";
 import { extrasOf } from "../../src/jobs/views/abouts.ts";
 import { limits } from "../../src/limits.ts";
 import { at, fieldsOf, HOUR, Machine, SECOND, spec } from "./machine.ts";

@@ -7,7 +7,7 @@ import { decodeAbout, type About } from "../../src/jobs/about.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import type { JobSpec } from "../../src/definition/spec.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { limits } from "../../src/limits.ts";

@@ -2,7 +2,7 @@
 
 import type { ClassSpec, JobSpec } from "../../src/definition/spec.ts";
 import type { AttachFields, WorkerOffer } from "../../src/jobs/attach.ts";
-import type { PodAttempt, PodWrite } from "../../src/jobs/pods.ts";
+import type { PodAttempt, PodWrite } from "../../src/jobs/pods/types.ts";
 import type { ExecutionView } from "../../src/jobs/views.ts";
 import { showLive } from "../../src/jobs/views/show.ts";
 import { at, Machine, NOON, spec } from "./machine.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
-import { scopedTypes } from "../../src/jobs/scopedworkers.ts";
+import { scopedTypes } from "../../src/jobs/access/scoped-workers.ts";
 import { knownTypes, settingNames } from "../../src/jobs/tables/settings.ts";
 import { nodeOfRecord } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";

@@ -1,4 +1,4 @@
-// Tests that a job definition and its policy class survive a round trip through the stored form (src/jobs/apply/revive.ts, V1).
+// Tests that a job definition and its policy class survive a round trip through the stored form (src/jobs/dead-letters/revive.ts, V1).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

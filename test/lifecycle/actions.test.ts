@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { createClient } from "../../src/client/index.ts";
 import type { TransportRequest } from "../../src/client/transport.ts";
-import { bulkActions } from "../../src/jobs/tables/operations.ts";
+import { bulkActions } from "../../src/jobs/operations/table.ts";
 import { connect } from "../../src/library/index.ts";
 import { face } from "../api/harness.ts";
 import { needsPython, runPython } from "../python/python.ts";

@@ -7,22 +7,22 @@ const sessions = "test/api/sessions.test.ts";
 
 export const access: readonly Mutant[] = [
   mutant("H19a", "a change is applied after its permission was revoked", authorization, {
-    file: "src/jobs/apply/applyaccess.ts",
+    file: "src/jobs/access/apply.ts",
     find: "  if (!isCurrent && !isRepeated(state, inner)) return stale;\n",
     put: "",
   }),
   mutant("H19a", "a token keeps permissions that its user has lost", authorization, {
-    file: "src/jobs/tables/principals.ts",
+    file: "src/jobs/access/principals.ts",
     find: "new Rights(row.grants, ...(owner === undefined ? [] : [owner.grants]))",
     put: "new Rights(row.grants)",
   }),
   mutant("H19c", "a personal token is audited as admin of everything", authorization, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "isUnlimited ? principals.rows.get(row.owner) : row",
     put: "row",
   }),
   mutant("H19b", "the retry of a successful change is forbidden", authorization, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "number === 0 || isRepeated ? everything",
     put: "number === 0 ? everything",
   }),
@@ -37,17 +37,17 @@ export const access: readonly Mutant[] = [
     put: "for (const scope of scopesOf(state, key).slice(0, 1))",
   }),
   mutant("H19b", "a key that expires in flight bypasses permissions", authorization, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "isRepeated ? UNJUDGED : ",
     put: "",
   }),
   mutant("H19c", "a retried change is audited again", authorization, {
-    file: "src/jobs/apply/applyaccess.ts",
+    file: "src/jobs/access/apply.ts",
     find: '  if (reply?.kind !== "done" || reply.index !== index) return reply;\n',
     put: '  if (reply?.kind !== "done") return reply;\n',
   }),
   mutant("H19c", "changes that were only counted are forgotten with their minute", authorization, {
-    file: "src/jobs/tables/audit.ts",
+    file: "src/jobs/access/audit-log.ts",
     find: "if (first !== undefined) this.write(",
     put: "if (first !== undefined && more < 0) this.write(",
   }),
@@ -72,7 +72,7 @@ export const access: readonly Mutant[] = [
     put: "{ ...withoutLogin",
   }),
   mutant("H19e", "a restored cluster accepts the logins of the old one", sessions, {
-    file: "src/jobs/loginstate.ts",
+    file: "src/jobs/access/logins.ts",
     find: "clusterId.startsWith(RESTORED_PREFIX) ? clusterId : ",
     put: "",
   }),

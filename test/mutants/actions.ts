@@ -45,7 +45,7 @@ export const actions: readonly Mutant[] = [
     put: "",
   }),
   mutant("H33e", "an interrupted deletion resumes at the dependent", bulk, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "value !== 0 ? value : ref.job",
     put: "false ? value : ref.job",
   }),

@@ -10,10 +10,10 @@ const simulator = "test/sim/pods.test.ts";
 // oxfmt-ignore
 export const adoption: readonly Mutant[] = [
   mutant("H31a", "an attempt binds a second pod", state, {
-    file: "src/jobs/apply/applypods.ts", find: "(row.pod ?? pod).uid !== pod.uid", put: "false",
+    file: "src/jobs/pods/apply.ts", find: "(row.pod ?? pod).uid !== pod.uid", put: "false",
   }),
   mutant("H31a", "an old token binds a pod to the next attempt", state, {
-    file: "src/jobs/apply/applypods.ts", find: " && live.token[live.find(sequence)] === token", put: "",
+    file: "src/jobs/pods/apply.ts", find: " && live.token[live.find(sequence)] === token", put: "",
   }),
   mutant("H31a", "a pod starts although its bind may not be committed", worker, {
     file: "src/worker/pod-link.ts", find: "isBound === true", put: "isBound !== false",
@@ -31,7 +31,7 @@ export const adoption: readonly Mutant[] = [
     file: "src/jobs/state.ts", find: "this.pods.restore(number(key), value)", put: "void [key, value]",
   }),
   mutant("H31c", "an earlier worker writes after an adoption", state, {
-    file: "src/jobs/apply/applypods.ts", find: "row?.adoptions === adoptions && ", put: "",
+    file: "src/jobs/pods/apply.ts", find: "row?.adoptions === adoptions && ", put: "",
   }),
   mutant("H31c", "an earlier worker ends an attempt that has no worker", state, {
     file: "src/dispatch/desk.ts", find: "isPod && session === 0", put: "false",
@@ -43,10 +43,10 @@ export const adoption: readonly Mutant[] = [
     file: "src/worker/runner.ts", find: ' && batch.reason === "void"', put: " && false",
   }),
   mutant("H31c", "a worker of another pool adopts", state, {
-    file: "src/jobs/apply/applypods.ts", find: "?.pool) return false;", put: "?.pool) return true;",
+    file: "src/jobs/pods/apply.ts", find: "?.pool) return false;", put: "?.pool) return true;",
   }),
   mutant("H31d", "nobody tells a worker what it has adopted", simulator, {
-    file: "src/jobs/apply/applypods.ts", find: "state.watcher.adopted?.(slot, session);", put: "",
+    file: "src/jobs/pods/apply.ts", find: "state.watcher.adopted?.(slot, session);", put: "",
   }),
   mutant("H31d", "a handover counts as the attempt's one result", state, {
     file: "src/dispatch/desk.ts", find: "this.taken[slot] = 0;", put: "void 0;",
@@ -100,7 +100,7 @@ export const adoption: readonly Mutant[] = [
     file: "src/jobs/apply/admission.ts", find: "return hasOtherTemplate &&", put: "return false &&",
   }),
   mutant("H26c", "the misfire policy ignores an outage of a member's engine", "test/jobs/everynode.test.ts", {
-    file: "src/jobs/apply/applycopies.ts", find: "offer?.withdrawn !== undefined", put: "false",
+    file: "src/jobs/every-node/copies.ts", find: "offer?.withdrawn !== undefined", put: "false",
   }),
   mutant("H31f", "an adopter masks only a secret's new value", state, {
     file: "src/jobs/run-secrets.ts", find: "? now : then", put: "? now : (now ?? then)",

@@ -10,12 +10,12 @@ const stores = "test/storage/stores.test.ts";
 
 export const backups: readonly Mutant[] = [
   mutant("H32a", "an operator of all namespaces may change the backup job", unit, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "if (namespace === SYSTEM_NAMESPACE) return this.need",
     put: "if (false) return this.need",
   }),
   mutant("H32a", "anyone may make a job depend on the backup job", unit, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "if (jobId === BACKUP_JOB) this.need",
     put: "if (false) this.need",
   }),
@@ -30,7 +30,7 @@ export const backups: readonly Mutant[] = [
     put: "SYSTEM_NAMESPACE) return true;",
   }),
   mutant("H32b", "a user's job may have the backup type", unit, {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: "    checkBackupType(namespace, jobType);\n",
     put: "",
   }),

@@ -25,7 +25,7 @@ export const bodies: readonly Mutant[] = [
     put: "",
   }),
   mutant("H54a", "a row ahead of a recount is counted twice", reads, {
-    file: "src/jobs/tables/ended-counts.ts",
+    file: "src/jobs/finished/counts.ts",
     find: " || (row.place >= this.recount.from && row.place < this.recount.to)",
     put: "",
   }),
@@ -71,7 +71,7 @@ export const bodies: readonly Mutant[] = [
   }),
   mutant("H34c", "a backup's pin doesn't keep files", storageTest, { file: store, find: "    if (this.isPinned) return;\n", put: "" }),
   mutant("H34d", "a set takes the outline for the previous revision", jobsTest, {
-    file: "src/jobs/earlier-revisions.ts",
+    file: "src/jobs/finished/earlier-revisions.ts",
     find: "if (outline === undefined && removal === undefined) {",
     put: "if (removal === undefined) {",
   }),

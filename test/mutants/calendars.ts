@@ -7,12 +7,12 @@ const holidays = "test/schedule/holidays.test.ts";
 
 export const calendars: readonly Mutant[] = [
   mutant("H16.8", "a run fires before it is checked against the new calendar", refresh, {
-    file: "src/jobs/refresh.ts",
+    file: "src/jobs/schedules/refresh.ts",
     find: "job >= refresh.from && dueMs > refresh.atMs",
     put: "job >= refresh.from && dueMs < refresh.atMs",
   }),
   mutant("H16.8", "a run that comes due during a calendar refresh is dropped", refresh, {
-    file: "src/planner/refresh.ts",
+    file: "src/planner/schedules/refresh.ts",
     find: "this.book.first(job, Math.max(atMs, jobs.lastAtMs[job] as number))",
     put: "this.book.first(job, Math.max(nowMs, jobs.lastAtMs[job] as number))",
   }),
@@ -22,17 +22,17 @@ export const calendars: readonly Mutant[] = [
     put: "known.text === text",
   }),
   mutant("H16.8", "a calendar is deleted while jobs use it", refresh, {
-    file: "src/jobs/apply/applycalendars.ts",
+    file: "src/jobs/schedules/apply-calendars.ts",
     find: "    if (isUsed) return refused",
     put: "    if (isUsed && index < 0) return refused",
   }),
   mutant("H16.8", "a job finishes although its calendar could still be fixed", refresh, {
-    file: "src/jobs/apply/chains.ts",
+    file: "src/jobs/chains/dependencies.ts",
     find: " || isStopped(state, job)) return false;",
     put: ") return false;",
   }),
   mutant("H21b", "a job that has used up its runs is due after a calendar change", refresh, {
-    file: "src/jobs/apply/applycalendars.ts",
+    file: "src/jobs/schedules/apply-calendars.ts",
     find: " || isUsedUp(state, job))) continue;",
     put: ")) continue;",
   }),

@@ -8,7 +8,7 @@ const clients = "test/api/silence.test.ts";
 // oxfmt-ignore
 export const callCopies: readonly Mutant[] = [
   mutant("H56a", "apply lets an earlier copy through", "test/sim/call-copies.test.ts", {
-    file: "src/jobs/apply/applyaccess.ts", find: "isSuperseded(state, actor.call)", put: "false",
+    file: "src/jobs/access/apply.ts", find: "isSuperseded(state, actor.call)", put: "false",
   }),
   mutant("H56a", "a retry has the number of the first copy", clients, {
     file: "src/client/caller.ts", find: "sending.copy + 1", put: "sending.copy",

@@ -4,13 +4,13 @@ import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 
 const plays = "test/jobs/chains.test.ts";
 const graphs = "test/jobs/chaingraphs.test.ts";
-const links = "src/jobs/tables/links.ts";
-const following = "src/jobs/apply/chains.ts";
-const spans = "src/jobs/spans.ts";
+const links = "src/jobs/chains/table.ts";
+const following = "src/jobs/chains/dependencies.ts";
+const spans = "src/jobs/chains/spans.ts";
 
 export const chains: readonly Mutant[] = [
   mutant("H18c", "a job that is added after an end gets no result", plays, {
-    file: "src/jobs/apply/linking.ts",
+    file: "src/jobs/chains/linking.ts",
     find: "? ending + KEPT : ending",
     put: "? ending : ending",
   }),
@@ -47,7 +47,7 @@ export const chains: readonly Mutant[] = [
     put: "return false && edges.every(({ upstream }) => upstream === 0)",
   }),
   mutant("H18f", "a join waits for a run that both succeeds and fails", plays, {
-    file: "src/jobs/apply/chains.ts",
+    file: "src/jobs/chains/dependencies.ts",
     find: " && (asks & CONTRADICTION) !== CONTRADICTION",
     put: "",
   }),
@@ -92,7 +92,7 @@ export const chains: readonly Mutant[] = [
     put: "",
   }),
   mutant("H18h", "a run from before the upgrade is taken for a run of the first job", plays, {
-    file: "src/jobs/apply/chains.ts",
+    file: "src/jobs/chains/dependencies.ts",
     find: "chainOf(state, job)?.first ? unnumbered : { from: sequence, to: sequence }",
     put: "{ from: sequence, to: sequence }",
   }),

@@ -4,19 +4,19 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const plays = "test/planner/claims.test.ts";
 const cluster = "test/sim/crowd.test.ts";
-const file = "src/planner/claims.ts";
-const gates = "src/planner/gates.ts";
+const file = "src/planner/lines/claims.ts";
+const gates = "src/planner/lines/gates.ts";
 const gated = "test/planner/gates.test.ts";
 const planner = "src/planner/planner.ts";
 
 export const claims: readonly Mutant[] = [
   mutant("H17e", "a priority loses its turn while it waits for a key", plays, {
-    file: "src/planner/shares.ts",
+    file: "src/planner/lines/shares.ts",
     find: "open === 0 && !hasWaited",
     put: "open === 0",
   }),
   mutant("H17e", "triggered runs always go before due jobs", plays, {
-    file: "src/planner/shares.ts",
+    file: "src/planner/lines/shares.ts",
     find: "[laneKind, sinceMs]",
     put: "[laneKind, 0]",
   }),
@@ -32,15 +32,15 @@ export const claims: readonly Mutant[] = [
   }),
   mutant("H17h", "each plan looks at every waiting queue", gated, { file: gates, find: "fewHeld : polls", put: "fewHeld : Infinity" }),
   mutant("H17h", "the same few gates are tried in every plan", "test/sim/backlogs.test.ts", {
-    file: "src/planner/line.ts",
+    file: "src/planner/lines/line.ts",
     find: "const cursor = (this.cursor ??= this.values());",
     put: "if (max > 0) return [...this].slice(0, max);\n    const cursor = this.values();",
   }),
   mutant("H17h", "a queue's change doesn't open its gate", gated, { file: gates, find: "queue.awaitedBy = this.relaxed;", put: "" }),
   mutant("H17h", "a queue's rate doesn't open its gate", gated, { file: gates, find: "this.timers.place(gate);", put: "" }),
-  mutant("H17e", "new queues starve a busy one", gated, { file: "src/planner/shares.ts", find: "_LAG = 1 / 2", put: "_LAG = 0" }),
+  mutant("H17e", "new queues starve a busy one", gated, { file: "src/planner/lines/shares.ts", find: "_LAG = 1 / 2", put: "_LAG = 0" }),
   mutant("H17i", "a retry waits behind the runs that were queued", gated, {
-    file: "src/planner/line-index.ts",
+    file: "src/planner/lines/line-index.ts",
     find: "live.attempt[slot] !== 0 || ",
     put: "",
   }),
@@ -86,7 +86,7 @@ export const claims: readonly Mutant[] = [
     put: "return true || ",
   }),
   mutant("H17f", "flows and claims disagree about who is older", plays, {
-    file: "src/planner/lines.ts",
+    file: "src/planner/lines/lines.ts",
     find: "this.waitingSinceMs(this.places.item[place] as number)",
     put: "state.memory.dueAtMs[this.places.item[place] as number] as number",
   }),

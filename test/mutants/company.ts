@@ -4,7 +4,7 @@ import { SEEDS, mutant, type Mutant } from "./mutant.ts";
 
 const state = "test/planner/groups.test.ts";
 const logins = "test/api/oidc.test.ts";
-const apply = "src/jobs/apply/applyaccess.ts";
+const apply = "src/jobs/access/apply.ts";
 
 // oxfmt-ignore
 export const company: readonly Mutant[] = [

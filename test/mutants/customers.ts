@@ -3,12 +3,12 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const plays = "test/planner/customers.test.ts";
-const keys = "src/jobs/tables/concurrency-keys.ts";
+const keys = "src/jobs/keys/table.ts";
 
 export const customers: readonly Mutant[] = [
   mutant("H36a", "a new leader starts the round again", plays, { file: keys, find: "this.turns.restore(name, value)", put: "undefined" }),
   mutant("H36a", "a turn is forgotten while an earlier one waits", plays, {
-    file: "src/planner/key-upkeep.ts",
+    file: "src/planner/keys.ts",
     find: " && isPassed(turnMs, scope)",
     put: "",
   }),
@@ -18,7 +18,7 @@ export const customers: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H36c", "starts in flight don't use up a key's turn", plays, {
-    file: "src/planner/turns.ts",
+    file: "src/planner/lines/turns.ts",
     find: "proposedIn(flow).get(key)?.turnMs ?? ",
     put: "",
   }),
@@ -28,7 +28,7 @@ export const customers: readonly Mutant[] = [
     put: "false && state.keyOf(job)",
   }),
   mutant("H36c", "an old backlog's claim holds back keys whose turn it is", plays, {
-    file: "src/planner/claims.ts",
+    file: "src/planner/lines/claims.ts",
     find: 'want !== "key" && line.flow.share.isFair',
     put: "false",
   }),
@@ -38,7 +38,7 @@ export const customers: readonly Mutant[] = [
     put: "taken.key",
   }),
   mutant("H36h", "a key's starts in flight count against its other rates", plays, {
-    file: "src/planner/reserved.ts",
+    file: "src/planner/placement/reserved.ts",
     find: "`${valueScope} ${key}`",
     put: "`${key}`",
   }),
@@ -54,7 +54,7 @@ export const customers: readonly Mutant[] = [
     put: "",
   }),
   mutant("H36b", "a key that came late is hidden in a backlog", plays, {
-    file: "src/planner/line.ts",
+    file: "src/planner/lines/line.ts",
     find: " - this.disorderMs;",
     put: ";",
   }),
@@ -69,7 +69,7 @@ export const customers: readonly Mutant[] = [
     put: "namespace === undefined",
   }),
   mutant("H36f", "any application can pause a namespace's queue", "test/planner/authorization.test.ts", {
-    file: "src/planner/authorization.ts",
+    file: "src/planner/access/authorization.ts",
     find: 'this.need("queues:write", ',
     put: "void (",
   }),

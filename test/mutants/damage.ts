@@ -66,7 +66,7 @@ export const damage: readonly Mutant[] = [
     put: 'if (text === "missing") return 0;',
   }),
   mutant("H48g", "a lost record passes for the end of its job's runs", "test/jobs/lost-history.test.ts", {
-    file: "src/jobs/lost-runs.ts",
+    file: "src/jobs/finished/lost-runs.ts",
     find: "return ordinal !== 0 && [",
     put: "return ordinal < 0 && [",
   }),

@@ -16,7 +16,7 @@ export const verdicting: readonly Mutant[] = [
     put: "const failed = item.outcome === resultOutcome.gaveUp || item.outcome === resultOutcome.failed ||",
   }),
   mutant("H18e", "every warning is announced as a recovery", warnings, {
-    file: "src/jobs/apply/outcomes.ts",
+    file: "src/jobs/dead-letters/outcomes.ts",
     find: " && (wasFailing || record.origin === REDRIVE)) tell",
     put: ") tell",
   }),

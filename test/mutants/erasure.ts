@@ -18,17 +18,17 @@ export const erasure: readonly Mutant[] = [
     put: "const kept = isNeeded ? extrasOf(state, sequence, jobId) : undefined;",
   }),
   mutant("H35c", "an error text shows until the wipe", stateTest, {
-    file: "src/jobs/tables/erasures.ts",
+    file: "src/jobs/erasures/table.ts",
     find: "    for (const ordinal of erasure.ordinals) this.ordinals.add(ordinal);\n",
     put: "",
   }),
   mutant("H35d", "an erasure takes a job that was set again", stateTest, {
-    file: "src/jobs/apply/applyerasures.ts",
+    file: "src/jobs/erasures/apply.ts",
     find: "ended?.ordinal === ordinal && ended.revision === revision &&",
     put: "ended !== undefined &&",
   }),
   mutant("H35e", "a block keeps the definition of an erased job", stateTest, {
-    file: "src/jobs/apply/applyerasures.ts",
+    file: "src/jobs/erasures/apply.ts",
     find: 'rowsSearchedFor("erasure")',
     put: "[coldKeys.abouts]",
   }),
@@ -48,7 +48,7 @@ export const erasure: readonly Mutant[] = [
     put: "Math.min(...answers.values())",
   }),
   mutant("H35h", "a result from before a restore outlives its erasure", stateTest, {
-    file: "src/jobs/apply/applyerasures.ts",
+    file: "src/jobs/erasures/apply.ts",
     find: "  scrubLostRuns(state, lostRuns);\n",
     put: "",
   }),

@@ -6,8 +6,8 @@ const plays = "test/jobs/everynode.test.ts";
 const combined = "test/jobs/copycombos.test.ts";
 const promises = "test/jobs/copypromises.test.ts";
 const simulated = "test/sim/everynode.test.ts";
-const editJob = (find: string, put: string): Edit => ({ file: "src/jobs/apply/everynode.ts", find, put });
-const editCopy = (find: string, put: string): Edit => ({ file: "src/jobs/apply/applycopies.ts", find, put });
+const editJob = (find: string, put: string): Edit => ({ file: "src/jobs/every-node/parents.ts", find, put });
+const editCopy = (find: string, put: string): Edit => ({ file: "src/jobs/every-node/copies.ts", find, put });
 
 // oxfmt-ignore
 export const everyNode: readonly Mutant[] = [
@@ -19,7 +19,7 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26a", "a parent changes before its copies' runs have records", plays,
     editJob(".copiesOf(job).some(", ".copiesOf(0).some(")),
   mutant("H26b", "a copy's first run counts from when a leader looks", plays, {
-    file: "src/planner/copies.ts", find: "specOf(definitionOf(state, job)), sinceMs)", put: "specOf(definitionOf(state, job)), nowMs)",
+    file: "src/planner/every-node.ts", find: "specOf(definitionOf(state, job)), sinceMs)", put: "specOf(definitionOf(state, job)), nowMs)",
   }),
   mutant("H26b", "a copy takes a time from its earlier schedule", plays,
     editCopy("if (isAsSeen(each) && everyNode.copies", "if (everyNode.copies")),
@@ -39,26 +39,26 @@ export const everyNode: readonly Mutant[] = [
   mutant("H26e", "a job runs for a boot before it was created", plays,
     editCopy("?.backAtMs === 0) continue;", "?.backAtMs === -1) continue;")),
   mutant("H26f", "a node that has run a job once gets another copy", plays, {
-    file: "src/jobs/everynode.ts", find: " && !everyNode.hasEndedOn(parent, node.id)", put: "",
+    file: "src/jobs/every-node/rules.ts", find: " && !everyNode.hasEndedOn(parent, node.id)", put: "",
   }),
   mutant("H26f", "a job that runs once starts again on a node that matches again", combined,
     editJob("reschedule ? undefined : statusIfDropped(state, copy)", "undefined")),
   mutant("H26g", "a parent's skip doesn't reach its copies", combined, {
-    file: "src/jobs/apply/applyonerun.ts", find: "  if (everyNode.isParent(job)) passSkipOn(state, job, atMs, skip);\n", put: "",
+    file: "src/jobs/schedules/apply-one-run.ts", find: "  if (everyNode.isParent(job)) passSkipOn(state, job, atMs, skip);\n", put: "",
   }),
   mutant("H26g", "a copy's skip ignores its jitter", combined, {
-    file: "src/jobs/apply/copyskips.ts", find: "atMs + this.shiftOf(copy)", put: "atMs",
+    file: "src/jobs/every-node/skips.ts", find: "atMs + this.shiftOf(copy)", put: "atMs",
   }),
   mutant("H26g", "a node that joins runs what was skipped", combined, editJob("    inheritSkips(state, parent, copy);\n", "")),
   mutant("H26g", "the missed runs of a node that is gone swallow a skip", combined, {
-    file: "src/planner/copies.ts", find: "Math.min(nowMs, skipMs - 1)", put: "nowMs",
+    file: "src/planner/every-node.ts", find: "Math.min(nowMs, skipMs - 1)", put: "nowMs",
   }),
   mutant("H27e", "a resumed copy is due while it runs", combined, editCopy("  holdInterval(state, copy);\n", "")),
   mutant("H26h", "a needless resume forgets the nodes that wait", promises, {
-    file: "src/jobs/apply/everynode.ts", find: "const forgets = (wasPaused ||", put: "const forgets = (true ||",
+    file: "src/jobs/every-node/parents.ts", find: "const forgets = (wasPaused ||", put: "const forgets = (true ||",
   }),
   mutant("H26h", "a parent ends while nodes wait for room", promises, {
-    file: "src/jobs/tables/everynode.ts", find: '!supports(version, "trackedCopies")', put: "true",
+    file: "src/jobs/every-node/table.ts", find: '!supports(version, "trackedCopies")', put: "true",
   }),
   mutant("H26h", "what a node missed for lack of room has no record", promises, editJob("waitedSinceMs ?? clockMs", "clockMs")),
   mutant("H26h", "a node's wait for room begins a few seconds late", simulated,
@@ -75,14 +75,14 @@ export const everyNode: readonly Mutant[] = [
     file: "src/planner/changes.ts", find: "if (isMissed)", put: "if (false)",
   }),
   mutant("H9a", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
-    file: "src/jobs/breaks.ts", find: "lacksNode || isInPausedQueue(state, job))", put: "lacksNode)",
+    file: "src/jobs/schedules/breaks.ts", find: "lacksNode || isInPausedQueue(state, job))", put: "lacksNode)",
   }),
   mutant("H26k", "a copy counts its runs from zero", promises, editJob("carryRuns(state, copy, runCount);", "")),
   mutant("H26k", "a copy starts beside the job's earlier run", promises, {
     file: "src/jobs/apply/admission.ts", find: 'supports(version, "everyNodeConversion")', put: "false",
   }),
   mutant("H25g", "a replacement that can't succeed deletes the old job", "test/sim/applies.test.ts", {
-    file: "src/jobs/apply/recreate.ts", find: "if (problem) return problem;",
+    file: "src/jobs/managed/recreate.ts", find: "if (problem) return problem;",
     put: "if (problem) return (cancel(state, ref, 0, jobId, index), problem);",
   }),
 ];

@@ -27,10 +27,10 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/families/calls.ts", find: "isNamed ? callsToStartOver(state, letter) : undefined", put: "undefined",
   }),
   mutant("H44d", "a summary doesn't claim an early item's result", keep, {
-    file: "src/jobs/apply/linking.ts", find: "addReader(state, jobId, job);", put: ";",
+    file: "src/jobs/chains/linking.ts", find: "addReader(state, jobId, job);", put: ";",
   }),
   mutant("H44d", "a list's hash goes with its body", keep, {
-    file: "src/jobs/endedrow.ts", find: "spec.labels[GROUP_LABEL]", put: "undefined",
+    file: "src/jobs/finished/row.ts", find: "spec.labels[GROUP_LABEL]", put: "undefined",
   }),
   mutant("H44e", "a cancelled child reports before its descendants have ended", library, {
     file: "src/jobs/families/children.ts", find: "state.families.find(ownRoot)", put: "undefined",
@@ -39,13 +39,13 @@ export const families: readonly Mutant[] = [
     file: "src/jobs/apply/executions.ts", find: "how === ending.failed && owesOnCancel(state, slot)", put: "false",
   }),
   mutant("H44f", "a final cancellation frees the id", library, {
-    file: "src/jobs/apply/kept-ids.ts", find: "keepsId: true, isOnHold", put: "keepsId: false, isOnHold",
+    file: "src/jobs/families/kept-ids.ts", find: "keepsId: true, isOnHold", put: "keepsId: false, isOnHold",
   }),
   mutant("H44f", "a final cancellation in bulk frees the ids of unfinished jobs", givingUp, {
-    file: "src/jobs/apply/applyoperations.ts", find: "keepId(state, jobId)", put: "void 0",
+    file: "src/jobs/operations/apply.ts", find: "keepId(state, jobId)", put: "void 0",
   }),
   mutant("H44f", "a final cancellation in bulk leaves failed jobs alone", givingUp, {
-    file: "src/jobs/apply/applyoperations.ts", find: "operation.final === true && !isAtLetters(operation)", put: "false",
+    file: "src/jobs/operations/apply.ts", find: "operation.final === true && !isAtLetters(operation)", put: "false",
   }),
   mutant("H37f", "onCancel starts beside onFailure", givingUp, {
     file: "src/jobs/apply/admission.ts", find: "(hookAhead(state, job) || hookBeside(state, job))", put: "hookAhead(state, job)",

@@ -13,7 +13,7 @@ export const fitness: readonly Mutant[] = [
     put: "",
   }),
   mutant("H57a", "a worker's hang-up isn't passed on", plays, {
-    file: "src/cluster/httpworkers.ts",
+    file: "src/cluster/workers/http.ts",
     find: "return this.hangUp(message.id);",
     put: "return this.close(message.id);",
   }),
@@ -43,7 +43,7 @@ export const fitness: readonly Mutant[] = [
     put: "if (this.doubted.has(session)) return false;",
   }),
   mutant("H57d", "a trial may be a last attempt", plays, {
-    file: "src/planner/pools.ts",
+    file: "src/planner/placement/pools.ts",
     find: " && attempts + 1 < retry.maxAttempts;",
     put: ";",
   }),
@@ -53,12 +53,12 @@ export const fitness: readonly Mutant[] = [
     put: "return true;",
   }),
   mutant("H57e", "a last attempt waits for a full node, however long", plays, {
-    file: "src/planner/pools.ts",
+    file: "src/planner/placement/pools.ts",
     find: ' || takeShunned("last_resort");',
     put: ";",
   }),
   mutant("H57g", "a last attempt goes to the node that failed the run", "test/planner/last-attempts.test.ts", {
-    file: "src/planner/pools.ts",
+    file: "src/planner/placement/pools.ts",
     find: "? [] : nodes.filter(isAvoided)",
     put: "? [] : []",
   }),
@@ -68,12 +68,12 @@ export const fitness: readonly Mutant[] = [
     put: "failures.left > 1",
   }),
   mutant("H57g", "a last attempt doesn't wait for a node that has yet to reconnect", "test/planner/last-attempts.test.ts", {
-    file: "src/planner/pools.ts",
+    file: "src/planner/placement/pools.ts",
     find: "silent.filter((node) => !isGone(node))",
     put: "silent.slice(0, 0)",
   }),
   mutant("H57g", "a last attempt goes to a second broken node", plays, {
-    file: "src/planner/pools.ts",
+    file: "src/planner/placement/pools.ts",
     find: "[isDoubtful, hasFailed]",
     put: "[hasFailed]",
   }),

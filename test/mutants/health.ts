@@ -8,7 +8,7 @@ const sim = "test/sim/health.test.ts";
 export const health: readonly Mutant[] = [
   mutant("H23g", "full slots count as stuck", sim, { file, find: " && hasRoom(node, needs)", put: "" }),
   mutant("H23g", "a run that yields to an older one counts as stuck", sim, {
-    file: "src/planner/waits.ts",
+    file: "src/planner/lines/waits.ts",
     find: "Math.max(flow.startedAtMs, flow.yieldedAtMs)",
     put: "flow.startedAtMs",
   }),
@@ -18,7 +18,7 @@ export const health: readonly Mutant[] = [
     put: "",
   }),
   mutant("H23g", "an alert gets the names of another namespace", "test/planner/overdue.test.ts", {
-    file: "src/jobs/apply/alert-messages.ts",
+    file: "src/jobs/alerts/messages.ts",
     find: "own?.namespace === state.spaceOf(job).name",
     put: "own !== undefined",
   }),

@@ -64,7 +64,7 @@ export const hooks: readonly Mutant[] = [
     put: "steps.length === 0",
   }),
   mutant("H38c", "recording an outdated call lowers the version", library, {
-    file: "src/jobs/apply/applymanaged.ts",
+    file: "src/jobs/managed/apply.ts",
     find: "{ ...before, outdated:",
     put: "{ ...before, release, outdated:",
   }),

@@ -3,8 +3,8 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const killer = "test/cluster/httpworkers.test.ts";
-const calls = "src/cluster/httpworkers.ts";
-const assignments = "src/cluster/assignments.ts";
+const calls = "src/cluster/workers/http.ts";
+const assignments = "src/cluster/workers/assignments.ts";
 const attachTest = "test/jobs/attach.test.ts";
 const applyNodes = "src/jobs/apply/applynodes.ts";
 

@@ -90,7 +90,7 @@ export const jobs: readonly Mutant[] = [
     find: "return hasSlot && placeable(",
     put: "return placeable(",
   }, {
-    file: "src/planner/reserved.ts",
+    file: "src/planner/placement/reserved.ts",
     find: "const free = node.slots - node.running - (this.slots.size === 0 ? 0 : (this.slots.get(node.session) ?? 0));",
     put: "const free = node.slots - node.running;",
   }),

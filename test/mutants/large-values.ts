@@ -14,13 +14,15 @@ export const largeValues: readonly Mutant[] = [
     file: "src/jobs/items.ts", find: "outcome | ((bytes >> 16) << 4)", put: "outcome",
   }),
   mutant("H47a", "a run has the smaller limits", library, {
-    file: "src/jobs/steps.ts", find: 'if (supports(state, "oneSizeLimit")) return "one";', put: "",
+    file: "src/jobs/workflows/rules.ts", find: 'if (supports(state, "oneSizeLimit")) return "one";', put: "",
   }),
   mutant("H47e", "a run has the larger limits before the upgrade", units, {
-    file: "src/jobs/steps.ts", find: 'supports(state, "oneSizeLimit")', put: "true",
+    file: "src/jobs/workflows/rules.ts", find: 'supports(state, "oneSizeLimit")', put: "true",
   }),
   mutant("H47a", "a member drops an HTTP worker's large result", simulated, {
-    file: "src/cluster/assignments.ts", find: 'keepsResult ? (result ?? "") : ""', put: 'keepsResult ? (result ?? "").slice(0, 4_096) : ""',
+    file: "src/cluster/workers/assignments.ts",
+    find: 'keepsResult ? (result ?? "") : ""',
+    put: 'keepsResult ? (result ?? "").slice(0, 4_096) : ""',
   }),
   mutant("H47f", "an update doesn't reach an unfinished run", units, {
     file: "src/jobs/apply/applychanges.ts", find: 'enlargeRuns(state, job, "update");', put: "",
@@ -35,7 +37,7 @@ export const largeValues: readonly Mutant[] = [
     file: "src/worker/result-window.ts", find: "this.sentBytes >= limits.resultsInFlightBytes", put: "false",
   }),
   mutant("H47d", "a step's escapes don't count", library, {
-    file: "src/jobs/apply/step-attempts.ts", find: "bytes + escaped", put: "bytes",
+    file: "src/jobs/workflows/step-attempts.ts", find: "bytes + escaped", put: "bytes",
   }),
   mutant("H47d", "a parent gets any amount of results", library, {
     file: "src/jobs/families/children.ts", find: "family.resultBytes = bytes;", put: "",

@@ -201,12 +201,12 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H9a", "every late run is a misfire", plannerPlanner, {
-    file: "src/planner/misfire.ts",
+    file: "src/planner/schedules/misfire.ts",
     find: "return judgedAtMs - dueMs > misfire.withinMs",
     put: "return judgedAtMs > dueMs",
   }),
   mutant("H9a", "missed runs leave no record", plannerPlanner, {
-    file: "src/planner/misfire.ts",
+    file: "src/planner/schedules/misfire.ts",
     find: "    writer.range(job, generation, revision, dueMs, missed.beforeLastMs, missed.count - 1, missed.lastMs);\n",
     put: "",
   }),
@@ -291,7 +291,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H6e", "attempts that a session took over don't end with it", "test/jobs/lostsessions.test.ts", {
-    file: "src/jobs/apply/applypods.ts",
+    file: "src/jobs/pods/apply.ts",
     find: "  state.live.bySession.moved(slot, row.session);\n",
     put: "",
   }),

@@ -39,7 +39,7 @@ export const lifeCycle: readonly Mutant[] = [
     put: "else if (false)",
   }),
   mutant("H9b", "a paused one-off job misses its run", pausing, {
-    file: "src/jobs/breaks.ts",
+    file: "src/jobs/schedules/breaks.ts",
     find: "jobFlags.oneShot | jobFlags.follows",
     put: "jobFlags.follows",
   }),
@@ -59,7 +59,7 @@ export const lifeCycle: readonly Mutant[] = [
     put: ";",
   }),
   mutant("H18i", "a cancelled run removes a dead letter", failing, {
-    file: "src/jobs/apply/outcomes.ts",
+    file: "src/jobs/dead-letters/outcomes.ts",
     find: "wasDead && clearsDeadLetter(state, job)",
     put: "wasDead",
   }),
@@ -74,7 +74,7 @@ export const lifeCycle: readonly Mutant[] = [
     put: "",
   }),
   mutant("H28l", "a job that keeps failing is reported at every attempt", failing, {
-    file: "src/jobs/apply/outcomes.ts",
+    file: "src/jobs/dead-letters/outcomes.ts",
     find: "streak.reportedIn === undefined &&",
     put: "",
   }),

@@ -4,8 +4,8 @@ import { mutant, type Mutant } from "./mutant.ts";
 
 const state = "test/jobs/managed.test.ts";
 const racing = "test/sim/applies.test.ts";
-const file = "src/jobs/apply/applymanaged.ts";
-const replacing = "src/jobs/apply/recreate.ts";
+const file = "src/jobs/managed/apply.ts";
+const replacing = "src/jobs/managed/recreate.ts";
 
 export const managing: readonly Mutant[] = [
   mutant("H25a", "an apply begins on any plan", racing, { file, find: "(before?.version ?? 0) !== plannedOn", put: "plannedOn < 0" }),

@@ -6,7 +6,7 @@ const skips = "test/planner/skips.test.ts";
 const afterEnd = "test/planner/afterend.test.ts";
 const inputs = "test/planner/inputs.test.ts";
 const items = "src/jobs/apply/applyitems.ts";
-const interval = "src/jobs/apply/afterend.ts";
+const interval = "src/jobs/schedules/after-end.ts";
 const executions = "src/jobs/apply/executions.ts";
 
 // oxfmt-ignore
@@ -16,7 +16,7 @@ export const oneRun: readonly Mutant[] = [
     file: items, find: "coversSkip(state, item) || ", put: "",
   }),
   mutant("H27b", "a skip that is undone late bypasses the misfire policy", skips, {
-    file: "src/planner/skips.ts",
+    file: "src/planner/schedules/skips.ts",
     find: "this.fire(planType.skip,",
     put: "this.fire(planType.due,",
   }),
@@ -37,7 +37,7 @@ export const oneRun: readonly Mutant[] = [
     file: executions, find: "  startInterval(state, job, 0);\n", put: "",
   }),
   mutant("H27d", "a running job is mistaken for a finished one", afterEnd, {
-    file: "src/jobs/apply/chains.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
+    file: "src/jobs/chains/dependencies.ts", find: "  if (awaitsEnd(state, job)) return false;\n", put: "",
   }),
   mutant("H27e", "a job is due while its triggered run is going", SEEDS, {
     file: executions, find: "  holdInterval(state, job);\n", put: "",
@@ -49,15 +49,15 @@ export const oneRun: readonly Mutant[] = [
     file: interval, find: "(jobs.dueAtMs[job] as number) > clockMs", put: "clockMs > 0",
   }),
   mutant("H27f", "a redrive runs with the defaults", inputs, {
-    file: "src/jobs/apply/applyfailures.ts", find: "...(inputs && { inputs }), ", put: "",
+    file: "src/jobs/dead-letters/apply.ts", find: "...(inputs && { inputs }), ", put: "",
   }),
   mutant("H27f", "a dead letter forgets its inputs", inputs, {
-    file: "src/jobs/apply/outcomes.ts", find: "...(inputs && { inputs }), ", put: "",
+    file: "src/jobs/dead-letters/outcomes.ts", find: "...(inputs && { inputs }), ", put: "",
   }),
   mutant("H27f", "a trigger may name any input", inputs, {
-    file: "src/jobs/apply/applyonerun.ts", find: "!Object.hasOwn(declared, name)", put: "!(name in declared)",
+    file: "src/jobs/schedules/apply-one-run.ts", find: "!Object.hasOwn(declared, name)", put: "!(name in declared)",
   }),
   mutant("H27f", "a command gets new inputs without shell:write", inputs, {
-    file: "src/planner/command-trust.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
+    file: "src/planner/access/command-trust.ts", find: " || isOtherInputs(spec.inputs, inputs)", put: "",
   }),
 ];

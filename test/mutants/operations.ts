@@ -5,7 +5,7 @@ import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 const steps = "test/planner/operations.test.ts";
 const copies = "test/planner/operationcopies.test.ts";
 const stops = "test/library/bulk-stops.test.ts";
-const withheld = "src/planner/withheld.ts";
+const withheld = "src/planner/lines/withheld.ts";
 const outcomes = "src/jobs/apply/late-outcomes.ts";
 
 export const operating: readonly Mutant[] = [
@@ -30,7 +30,7 @@ export const operating: readonly Mutant[] = [
     put: "void 0;",
   }),
   mutant("H22h", "a scheduled job escapes a cancellation by becoming due", stops, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "dueMs > beganAtMs &&",
     put: "dueMs < beganAtMs &&",
   }),
@@ -71,7 +71,7 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22i", "a deleted job comes back as completed", stops, { file: outcomes, find: " || state.ties.of(job).isDeletedToo", put: "" }),
   mutant("H22a", "a repeated step changes its jobs again", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: " && operation.at === at;",
     put: ";",
   }),
@@ -81,7 +81,7 @@ export const operating: readonly Mutant[] = [
     put: "next: Number(at) + 1, runs",
   }),
   mutant("H22b", "jobs that changed meanwhile are left out", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "      at: this.stoppedAt ?? next,\n",
     put: "      at: next,\n",
   }),
@@ -91,17 +91,17 @@ export const operating: readonly Mutant[] = [
     put: "return !isReused || index >= 0;",
   }),
   mutant("H22b", "a job runs although it was paused after the leader selected it", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "!isLeftOut(this.state, this.operation, findJob(this.state, jobId))",
     put: "true",
   }),
   mutant("H22b", "a job is triggered although a bulk pause has reached it since", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "isLeftOut(state, this.operation, ref.job) ? stale : ",
     put: "",
   }),
   mutant("H22b", "an operation runs the paused jobs that it should leave out", SEEDS, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "select.paused !== undefined && select.paused !== jobs.has(job, jobFlags.paused)",
     put: "false",
   }),
@@ -111,7 +111,7 @@ export const operating: readonly Mutant[] = [
     put: "dueMs",
   }),
   mutant("H22g", "a deletion doesn't count the dependents that it deleted", copies, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "this.done += before - otherFollowers()",
     put: "this.done += 0",
   }),
@@ -121,7 +121,7 @@ export const operating: readonly Mutant[] = [
     put: "",
   }),
   mutant("H22c", "a backfill runs more at once than it may", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "Math.min(asked, most - backfilling(state, job))",
     put: "asked",
   }),
@@ -136,7 +136,7 @@ export const operating: readonly Mutant[] = [
     put: "    return false;\n",
   }),
   mutant("H22f", "an operation deletes a copy without its parent", copies, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "= refusal ?? cancel(",
     put: "= cancel(",
   }),
@@ -146,12 +146,12 @@ export const operating: readonly Mutant[] = [
     put: "job === 0 ? 0 : ",
   }),
   mutant("H16.4", "a backfill without a job creates executions", steps, {
-    file: "src/jobs/apply/applyoperations.ts",
+    file: "src/jobs/operations/apply.ts",
     find: "job === 0 || !isThere(",
     put: "!isThere(",
   }),
   mutant("H16.4", "the dead letter of a forgotten job is redriven", "test/jobs/agedletters.test.ts", {
-    file: "src/jobs/apply/applyfailures.ts",
+    file: "src/jobs/dead-letters/apply.ts",
     find: "found === 0 && ended === undefined",
     put: "found < 0",
   }),
@@ -161,7 +161,7 @@ export const operating: readonly Mutant[] = [
     put: "ended",
   }),
   mutant("H16.4", "a failed upstream job comes back into a full table", "test/jobs/fulltable.test.ts", {
-    file: "src/jobs/apply/linking.ts",
+    file: "src/jobs/chains/linking.ts",
     find: "  if (reviveProblem(state, ended) !== undefined) return edge;\n",
     put: "",
   }),

@@ -3,7 +3,7 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const units = "test/cluster/overruns.test.ts";
-const member = "src/cluster/assignments.ts";
+const member = "src/cluster/workers/assignments.ts";
 
 // oxfmt-ignore
 export const overruns: readonly Mutant[] = [
@@ -11,7 +11,7 @@ export const overruns: readonly Mutant[] = [
     file: member, find: "endAtMs: nowMs + limits.overrunMaxMs", put: "endAtMs: nowMs",
   }),
   mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
-    file: "src/cluster/attachedworkers.ts",
+    file: "src/cluster/workers/attached.ts",
     find: ", mayOverrun: true }",
     put: " }",
   }),

@@ -9,7 +9,7 @@ const library = "test/library/erasure.test.ts";
 
 export const removal: readonly Mutant[] = [
   mutant("H50a", "keep leaves a payload in its block", stateTest, {
-    file: "src/jobs/tables/placing.ts",
+    file: "src/jobs/finished/placing.ts",
     find: "listBlock(state, untilMs, job);",
     put: ";",
   }),
@@ -19,22 +19,22 @@ export const removal: readonly Mutant[] = [
     put: "",
   }),
   mutant("H50a", "keep takes only a schedule's newest results", stateTest, {
-    file: "src/jobs/apply/applyleftovers.ts",
+    file: "src/jobs/finished/apply-leftovers.ts",
     find: "if (next !== 0)",
     put: "if (false)",
   }),
   mutant("H50b", "a dead letter loses its upstream result", stateTest, {
-    file: "src/jobs/apply/applyleftovers.ts",
+    file: "src/jobs/finished/apply-leftovers.ts",
     find: " || findDeadLetter(state, jobId) !== undefined",
     put: "",
   }),
   mutant("H50b", "a later keep takes an earlier run's result", stateTest, {
-    file: "src/planner/leftovers.ts",
+    file: "src/planner/finished/leftovers.ts",
     find: "next <= (leftovers.after ?? 0)",
     put: "false",
   }),
   mutant("H50b", "a second summary lacks the other items' results", stateTest, {
-    file: "src/planner/leftovers.ts",
+    file: "src/planner/finished/leftovers.ts",
     find: " || atOnce(awaitsSummarizing(state, jobId))",
     put: "",
   }),
@@ -54,14 +54,14 @@ export const removal: readonly Mutant[] = [
     put: ";",
   }),
   mutant("H50e", "an erased job no longer leads to its relatives", library, {
-    file: "src/jobs/apply/applyerasures.ts",
+    file: "src/jobs/erasures/apply.ts",
     find: "for (const trace of traces)",
     put: "for (const trace of [])",
   }),
   mutant("H50e", "an erasure takes a child's siblings", library, {
     file: "src/cluster/answers/erasure-scope.ts",
-    find: 'relation !== "parent" && ',
-    put: "",
+    find: 'relation !== "parent" && !BUILT',
+    put: "!BUILT",
   }),
   mutant("H50f", "an erasure that leaves data succeeds", library, {
     file: "src/library/erasures.ts",
@@ -69,17 +69,17 @@ export const removal: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H50i", "an erasure's row overtakes an earlier row of that person", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: "if (earlier.length > 0) await pass({ dry_run: true });",
     put: "",
   }),
   mutant("H50i", "a person's later row overtakes their erasure", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: "isErased || ",
     put: "",
   }),
   mutant("H50i", "an erasure's row shares its round with later rows", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: "if (isErasure) return [...rows.values()];",
     put: "",
   }),
@@ -109,27 +109,27 @@ export const removal: readonly Mutant[] = [
     put: "false",
   }),
   mutant("H52a", "a dead letter's definition leaves the state", filing, {
-    file: "src/jobs/apply/applyfiling.ts",
+    file: "src/jobs/finished/apply-filing.ts",
     find: "hasAged(state, ended) || mayRun(state, jobId)",
     put: "hasAged(state, ended)",
   }),
   mutant("H52b", "an identical set of a filed dependent is refused", filing, {
-    file: "src/jobs/apply/applyfiling.ts",
+    file: "src/jobs/finished/apply-filing.ts",
     find: "schedule: spec.schedule, digest",
     put: "schedule: spec.schedule",
   }),
   mutant("H52c", "an erasure leaves filed results", filing, {
-    file: "src/jobs/apply/applyerasures.ts",
+    file: "src/jobs/erasures/apply.ts",
     find: "return ownPlaces(about);",
     put: "return [];",
   }),
   mutant("H52c", "a later keep leaves filed results", filing, {
-    file: "src/jobs/apply/applyleftovers.ts",
+    file: "src/jobs/finished/apply-leftovers.ts",
     find: "segments.dropEarly(union(ranges, []));",
     put: "",
   }),
   mutant("H52c", "keep stops at a gap in the history", filing, {
-    file: "src/jobs/apply/applyleftovers.ts",
+    file: "src/jobs/finished/apply-leftovers.ts",
     find: "if (hasGap)",
     put: "if (false)",
   }),

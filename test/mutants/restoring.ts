@@ -73,7 +73,7 @@ export const restoring: readonly Mutant[] = [
     put: "if (isUnsure(state, job) && nowMs < 0) {",
   }),
   mutant("H15", "the restore's own instant is not in its window", plannerRestored, {
-    file: "src/planner/misfire.ts",
+    file: "src/planner/schedules/misfire.ts",
     find: "book.missed(job, dueMs, state.unsureUntilMs)",
     put: "book.missed(job, dueMs, state.unsureUntilMs - 1)",
   }),

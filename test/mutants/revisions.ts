@@ -37,7 +37,7 @@ export const revisions: readonly Mutant[] = [
     put: "if (state.version < 2) return pastWith(",
   }),
   mutant("H23e", "an apply without a commit is credited to the commit before it", kept, {
-    file: "src/jobs/managed.ts",
+    file: "src/jobs/managed/types.ts",
     find: "isCommitInherited === true ? undefined : commit?.id",
     put: "commit?.id",
   }),

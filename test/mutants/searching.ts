@@ -7,7 +7,7 @@ const surveys = "test/cluster/surveys.test.ts";
 
 export const searching: readonly Mutant[] = [
   mutant("H42e", "a label's cached count keeps a job that was set again", "test/library/campaigns.test.ts", {
-    file: "src/jobs/tables/ended-counts.ts",
+    file: "src/jobs/finished/counts.ts",
     find: "if (change < 0) this.onRemoval?.(row);",
     put: "",
   }),

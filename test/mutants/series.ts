@@ -16,7 +16,7 @@ export const series: readonly Mutant[] = [
     put: "recorded.length >= 0 ? undefined : recorded",
   }),
   mutant("H61b", "a change overlooks the run that it settles", simulated, {
-    file: "src/planner/series.ts",
+    file: "src/planner/schedules/series.ts",
     find: "...settledEvents(settled).values()",
     put: "...settledEvents(settled?.subarray(0, 0)).values()",
   }),
@@ -31,17 +31,17 @@ export const series: readonly Mutant[] = [
     put: "    if (!state.occupies(slot))",
   }),
   mutant("H61d", "a run that the change itself settles isn't withdrawn", simulated, {
-    file: "src/planner/series.ts",
+    file: "src/planner/schedules/series.ts",
     find: "Array.from(settledEvents(settled), ",
     put: "Array.from(settledEvents(undefined), ",
   }),
   mutant("H61e", "any edit ends the retries", library, {
-    file: "src/planner/series.ts",
+    file: "src/planner/schedules/series.ts",
     find: "events.nextAfter(eventMs - 1) !== eventMs",
     put: "events.nextAfter(eventMs - 1) !== 0",
   }),
   mutant("H61f", "the other near events get no record", simulated, {
-    file: "src/planner/skips.ts",
+    file: "src/planner/schedules/skips.ts",
     find: "const others = series.between(eventMs, nextMs);",
     put: "const others = series.between(Infinity, nextMs);",
   }),
@@ -66,7 +66,7 @@ export const series: readonly Mutant[] = [
     put: "countedAttempts(state, slot) > 9 || live",
   }),
   mutant("H62d", "a sleeping workflow expires", expiry, {
-    file: "src/jobs/expiry.ts",
+    file: "src/jobs/schedules/expiry.ts",
     find: "stepCount(log) > 0",
     put: "stepCount(log) < 0",
   }),

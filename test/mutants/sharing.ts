@@ -46,17 +46,17 @@ export const limiting: readonly Mutant[] = [
     put: "",
   }),
   mutant("H17e", "a start costs its namespace no turn", sharing, {
-    file: "src/planner/shares.ts",
+    file: "src/planner/lines/shares.ts",
     find: "this.moveBack(parent, this.front + 1 / parent.family.weight, this.busy);",
     put: "this.moveBack(parent, parent.pass + 1e-9, this.busy);",
   }),
   mutant("H17e", "an execution's end doesn't wake runs that wait for its key", sharing, {
-    file: "src/jobs/tables/concurrency-keys.ts",
+    file: "src/jobs/keys/table.ts",
     find: "if (by < 0) this.noteFreed",
     put: "if (by < -9) this.noteFreed",
   }),
   mutant("H17e", "a blocked priority saves up its turns", sharing, {
-    file: "src/planner/shares.ts",
+    file: "src/planner/lines/shares.ts",
     find: "share.front = Math.max(share.front, share.passes[priority] as number);",
     put: "share.front = share.passes[priority] as number;",
   }),
@@ -66,7 +66,7 @@ export const limiting: readonly Mutant[] = [
     put: "const isOvertaken = stops && ",
   }),
   mutant("H17a", "an older definition is placed by the job's current needs", sharing, {
-    file: "src/planner/line-index.ts",
+    file: "src/planner/lines/line-index.ts",
     find: "const own = isPinned ? needsOf(state, slot) : shared.spec;",
     put: "const own = isPinned && slot < 0 ? state.classOfLive(slot) : shared.spec;",
   }),
@@ -81,12 +81,12 @@ export const limiting: readonly Mutant[] = [
     put: 'if (text !== "") this',
   }),
   mutant("H9a", "changing a job runs everything that was due during a pause", sharing, {
-    file: "src/planner/misfire.ts",
+    file: "src/planner/schedules/misfire.ts",
     find: "if (settings.halt !== undefined || halt !== undefined) return Number.POSITIVE_INFINITY;",
     put: "if (settings.halt !== undefined && halt !== undefined) return Number.POSITIVE_INFINITY;",
   }),
   mutant("H9a", "fire_once_within ignores its deadline", "test/planner/run-deadlines.test.ts", {
-    file: "src/planner/misfire.ts",
+    file: "src/planner/schedules/misfire.ts",
     find: " && judgedAtMs - missed.lastMs <= withinMs",
     put: "",
   }),

@@ -14,7 +14,7 @@ export const space: readonly Mutant[] = [
     put: ";",
   }),
   mutant("H49a", "a drop takes what a dead letter needs", stateTest, {
-    file: "src/planner/needs.ts",
+    file: "src/planner/finished/needs.ts",
     find: " || note(needs, decodeDefinition(ended.definition))",
     put: "",
   }),
@@ -24,7 +24,7 @@ export const space: readonly Mutant[] = [
     put: "",
   }),
   mutant("H49b", "a restart forgets a drop", combined, {
-    file: "src/jobs/tables/segments.ts",
+    file: "src/jobs/finished/segments.ts",
     find: "if (segment.dropped !== undefined) this.withDrops.add(segment);",
     put: "",
   }),

@@ -7,14 +7,14 @@ const planner = "test/planner/steps.test.ts";
 const member = "test/cluster/httpsteps.test.ts";
 const simulator = "test/sim/steps.test.ts";
 const handlers = "test/library/steps.test.ts";
-const storing = "src/jobs/apply/applysteps.ts";
-const attempts = "src/jobs/apply/step-attempts.ts";
-const life = "src/jobs/apply/steplife.ts";
+const storing = "src/jobs/workflows/steps.ts";
+const attempts = "src/jobs/workflows/step-attempts.ts";
+const life = "src/jobs/workflows/log-lifetime.ts";
 const admission = "src/jobs/apply/admission.ts";
-const counts = "src/jobs/steps.ts";
-const logs = "src/jobs/tables/steplogs.ts";
-const calls = "src/cluster/httpworkers.ts";
-const redriving = "src/jobs/apply/applyfailures.ts";
+const counts = "src/jobs/workflows/rules.ts";
+const logs = "src/jobs/workflows/step-logs.ts";
+const calls = "src/cluster/workers/http.ts";
+const redriving = "src/jobs/dead-letters/apply.ts";
 
 // oxfmt-ignore
 export const steps: readonly Mutant[] = [
@@ -32,13 +32,13 @@ export const steps: readonly Mutant[] = [
     file: storing, find: " || live.token[slot] !== token", put: "",
   }),
   mutant("H30a", "a worker is told that a refused step is stored", simulator, {
-    file: "src/cluster/assignments.ts", find: "stepsReply.refused ?? []", put: "[]",
+    file: "src/cluster/workers/assignments.ts", find: "stepsReply.refused ?? []", put: "[]",
   }),
   mutant("H30b", "a step is confirmed before it is committed", simulator, {
     file: calls, find: 'call.stepsReply = "pending";', put: "call.stepsReply = {} as ChangeReply;",
   }),
   mutant("H30b", "a step is confirmed because its session has ended", member, {
-    file: "src/cluster/assignments.ts", find: "steps.map(() => OUTDATED)", put: 'steps.map(() => "stored")',
+    file: "src/cluster/workers/assignments.ts", find: "steps.map(() => OUTDATED)", put: 'steps.map(() => "stored")',
   }),
   mutant("H30b", "a store with an unknown outcome counts as refused", member, {
     file: calls, find: "if (call.stepsReply instanceof PawlError)", put: "if (false)",
@@ -56,7 +56,7 @@ export const steps: readonly Mutant[] = [
     file: admission, find: " || (live.needsSteps(slot) && !supportsSteps(node))", put: "",
   }),
   mutant("H30c", "workers with and without steps share a pool", planner, {
-    file: "src/planner/pools.ts", find: "node.worker?.offer.steps,", put: "",
+    file: "src/planner/placement/pools.ts", find: "node.worker?.offer.steps,", put: "",
   }),
   mutant("H30c", "a lost row of steps goes unnoticed", state, {
     file: counts, find: "required(steps.find(", put: "(steps.find(",
@@ -113,10 +113,10 @@ export const steps: readonly Mutant[] = [
     file: redriving, find: 'isPutBack && choice.steps === "resume"', put: "false",
   }),
   mutant("H30f", "a newer dead letter leaves the older one's steps behind", state, {
-    file: "src/jobs/apply/outcomes.ts", find: "before?.steps !== undefined", put: "false",
+    file: "src/jobs/dead-letters/outcomes.ts", find: "before?.steps !== undefined", put: "false",
   }),
   mutant("H30f", "a deleted dead letter leaves its steps behind", state, {
-    file: "src/jobs/tables/deadletters.ts", find: "if (letter.steps !== undefined)", put: "if (false)",
+    file: "src/jobs/dead-letters/table.ts", find: "if (letter.steps !== undefined)", put: "if (false)",
   }),
   mutant("H30f", "pages of steps are never deleted", state, {
     file: logs, find: "page < log.pages", put: "page < 0",
@@ -143,10 +143,10 @@ export const steps: readonly Mutant[] = [
     file: counts, find: " + steps.total.waiting", put: "",
   }),
   mutant("H30h", "sleepers that wake together go before all other jobs", planner, {
-    file: "src/planner/shares.ts", find: "(wasResumedLast ? (other ?? resumed) : (resumed ?? other))", put: "(resumed ?? other)",
+    file: "src/planner/lines/shares.ts", find: "(wasResumedLast ? (other ?? resumed) : (resumed ?? other))", put: "(resumed ?? other)",
   }),
   mutant("H30h", "one namespace's sleepers go before all others", planner, {
-    file: "src/planner/shares.ts", find: "flow.turn = ++this.turns;", put: "",
+    file: "src/planner/lines/shares.ts", find: "flow.turn = ++this.turns;", put: "",
   }),
   mutant("H30h", "a triggered run overlaps a sleeper", planner, {
     file: admission, find: " + sleepersAhead(state, slot, spec)", put: "",

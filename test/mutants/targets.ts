@@ -3,23 +3,23 @@
 import { mutant, type Mutant } from "./mutant.ts";
 
 const spareTests = "test/planner/spare-slots.test.ts";
-const spare = "src/jobs/spare-slots.ts";
+const spare = "src/jobs/alerts/spare-slots.ts";
 const waitTests = "test/planner/targets.test.ts";
 const probeTests = "test/worker/target-probes.test.ts";
 const siteTests = "test/cluster/targets.test.ts";
 const slow = "src/planner/targets.ts";
-const unanswered = "src/jobs/unanswered.ts";
-const rules = "src/jobs/target-waits.ts";
+const unanswered = "src/jobs/targets/unanswered.ts";
+const rules = "src/jobs/targets/rules.ts";
 const planner = "src/planner/targets.ts";
-const apply = "src/jobs/apply/target-waits.ts";
+const apply = "src/jobs/targets/apply.ts";
 
 // oxfmt-ignore
 export const targets: readonly Mutant[] = [
   mutant("H58a", "an alert waits behind the jobs that find no slot", spareTests, {
-    file: "src/planner/shares.ts", find: ", needs.mayUseSpareSlot,", put: ",",
+    file: "src/planner/lines/shares.ts", find: ", needs.mayUseSpareSlot,", put: ",",
   }),
   mutant("H58a", "a claim keeps an alert from a spare slot", spareTests, {
-    file: "src/planner/claims.ts", find: "spareSlots(node, line.needs) > 0 &&", put: "false &&",
+    file: "src/planner/lines/claims.ts", find: "spareSlots(node, line.needs) > 0 &&", put: "false &&",
   }),
   mutant("H58c", "an alert takes the next slot that comes free", spareTests, {
     file: "src/planner/planner.ts", find: "this.reserved.spareInUse = spareSlotsInUse(this.state);", put: "",

@@ -83,17 +83,17 @@ export const upserts: readonly Mutant[] = [
   mutant("H28i", "a retry ignores a hold", state, { file: "src/jobs/apply/admission.ts", find: "isOnHold(state, job) || ", put: "" }),
   mutant("H28i", "a restart forgets holds", state, { file: "src/jobs/state.ts", find: '"holds", ', put: "" }),
   mutant("H28i", "the sender sees only one page of rows", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: "unsure.length > 0",
     put: "false",
   }),
   mutant("H28j", "a refused last row leaves its job on hold", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: "if (isRowsFault(error)) await",
     put: "if (false) await",
   }),
   mutant("H28j", "jobs on hold block a quota", outbox, {
-    file: "src/library/outbox-sender.ts",
+    file: "src/library/outbox/sender.ts",
     find: 'hasCode(obstacle, "capacity")',
     put: "false",
   }),

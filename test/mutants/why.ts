@@ -43,7 +43,7 @@ export const reasons: readonly Mutant[] = [
     put: "",
   }),
   mutant("H23c", "bulk pauses are forgotten while their history is kept", steps, {
-    file: "src/jobs/tables/operations.ts",
+    file: "src/jobs/operations/table.ts",
     find: " || (hasPaused(operation) && endedAtMs >= keptFromMs)",
     put: " || (hasPaused(operation) && endedAtMs < keptFromMs)",
   }),

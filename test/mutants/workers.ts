@@ -66,7 +66,7 @@ export const attaching: readonly Mutant[] = [
     put: "",
   }),
   mutant("H6f", "a result that the member itself produced is resent forever", attachedWorkers, {
-    file: "src/cluster/attachedworkers.ts",
+    file: "src/cluster/workers/attached.ts",
     find: "      ended: (token) => void this.ending.set(token, one),\n",
     put: "",
   }),
@@ -76,7 +76,7 @@ export const attaching: readonly Mutant[] = [
     put: "this.voidRunning",
   }),
   mutant("H6e", "a worker's results for another cluster count in this one", attachedWorkers, {
-    file: "src/cluster/attachedworkers.ts",
+    file: "src/cluster/workers/attached.ts",
     find: "told.cluster === undefined || told.cluster === state.clusterId ? told",
     put: 'state.clusterId !== "" ? told',
   }),

@@ -12,9 +12,9 @@ const reactions = "test/library/reactions.test.ts";
 const stopping = "src/jobs/families/stops.ts";
 const runtime = "src/handler/workflow-steps.ts";
 const link = "src/handler/workflow-link.ts";
-const storing = "src/jobs/apply/workflows.ts";
-const sending = "src/jobs/apply/signals.ts";
-const mail = "src/jobs/apply/mail.ts";
+const storing = "src/jobs/workflows/reports.ts";
+const sending = "src/jobs/workflows/signals.ts";
+const mail = "src/jobs/workflows/mail.ts";
 const calls = "src/jobs/families/calls.ts";
 const ending = "src/jobs/families/children.ts";
 const descendants = "src/jobs/families/descendants.ts";
@@ -35,7 +35,7 @@ export const workflows: readonly Mutant[] = [
     file: storing, find: "if (deadlineMs <= (live.timerAtMs[slot] as number)) return;", put: "if (deadlineMs > 0) return;",
   }),
   mutant("H39f", "a set starts a workflow over that has begun", steps, {
-    file: "src/jobs/apply/restarts.ts", find: "!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))",
+    file: "src/jobs/workflows/restarts.ts", find: "!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))",
     put: "!isDead",
   }),
   mutant("H39f", "a resume retries the loser of a race after its refund", steps, {
@@ -49,13 +49,13 @@ export const workflows: readonly Mutant[] = [
   }),
   mutant("H39h", "a retry ships after a refund", reactions, { file: link, find: "mustReplay === true ?", put: "false ?" }),
   mutant("H40b", "a newer early signal wins a race", signals, {
-    file: "src/planner/workflow-changes.ts", find: "one.rank - other.rank", put: "one.at - other.at",
+    file: "src/planner/workflows.ts", find: "one.rank - other.rank", put: "one.at - other.at",
   }),
   mutant("H40a", "a wait ignores the signals that came before it", signals, {
     file: storing, find: "readEarlySignal(state, log, wait, request.untilMs);", put: "void readEarlySignal;",
   }),
   mutant("H40a", "a restart that should keep the unread signals drops them", signals, {
-    file: "src/jobs/apply/restarts.ts", find: "if (hasMailbox || ", put: "if (true || ",
+    file: "src/jobs/workflows/restarts.ts", find: "if (hasMailbox || ", put: "if (true || ",
   }),
   mutant("H40b", "a signal stays in the mailbox once it is read", signals, {
     file: mail, find: "mailboxes.take(mailbox, signal);", put: "",

@@ -176,12 +176,12 @@ export const working: readonly Mutant[] = [
     put: "0",
   }),
   mutant("H6k", "suspects whose start is only proposed aren't counted", plannerSuspects, {
-    file: "src/planner/suspects.ts",
+    file: "src/planner/placement/suspects.ts",
     find: " || this.isProposed(slot)",
     put: "",
   }),
   mutant("H6k", "a new leader overlooks running suspects", plannerSuspects, {
-    file: "src/planner/suspects.ts",
+    file: "src/planner/placement/suspects.ts",
     find: "slots.map((slot) => [slot, session] as const)",
     put: "slots.slice(0, 0).map((slot) => [slot, session] as const)",
   }),

@@ -22,7 +22,7 @@ import { executionWaitsFor, jobWaitsFor } from "../../src/jobs/views/waiting.ts"
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
 import { Planner, type Planned } from "../../src/planner/planner.ts";
-import { CalendarRefresh } from "../../src/planner/refresh.ts";
+import { CalendarRefresh } from "../../src/planner/schedules/refresh.ts";
 import { agedRows } from "../../src/planner/retention.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { realSystem, type System } from "../../src/system.ts";

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { ScheduleSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { limits } from "../../src/limits.ts";
-import { DueCheck } from "../../src/planner/duecheck.ts";
+import { DueCheck } from "../../src/planner/schedules/due-check.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { HOUR, Machine, NOON, spec } from "../jobs/machine.ts";
 import { seeded } from "../schedule/random.ts";

@@ -6,7 +6,7 @@ import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import { planLimits } from "../../src/limits/planning.ts";
-import { Lines } from "../../src/planner/lines.ts";
+import { Lines } from "../../src/planner/lines/lines.ts";
 import { at, HOUR, SECOND } from "../jobs/machine.ts";
 import { key, Shop } from "./shop.ts";
 

@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
-import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
+import { rowNameOfGroup } from "../../src/jobs/access/company-groups.ts";
+import type { PrincipalFields } from "../../src/jobs/access/principals.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/authorization.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Machine } from "../jobs/machine.ts";
 

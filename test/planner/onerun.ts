@@ -5,7 +5,7 @@ import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts"
 import type { Command } from "../../src/jobs/command.ts";
 import { limits } from "../../src/limits.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
-import { judge } from "../../src/planner/authorization.ts";
+import { judge } from "../../src/planner/access/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";

@@ -7,7 +7,7 @@ import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
 import { endExecution } from "../../src/jobs/apply/executions.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
-import type { OperationRow } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow } from "../../src/jobs/operations/table.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import type { Change, DueTimesView } from "../../src/jobs/views.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OperationRunner } from "../../src/cluster/upkeep/operations.ts";
-import type { OperationRow, Selection } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow, Selection } from "../../src/jobs/operations/table.ts";
 import type { JobFilter } from "../../src/jobs/views.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { coldOf, queriesOf } from "../cluster/answering.ts";

@@ -11,7 +11,7 @@ import { findJob, pauseRow } from "../../src/jobs/apply/applychanges.ts";
 import { endExecution } from "../../src/jobs/apply/executions.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { endings } from "../../src/jobs/history.ts";
-import type { OperationFields } from "../../src/jobs/tables/operations.ts";
+import type { OperationFields } from "../../src/jobs/operations/table.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { turnsByMany } from "../../src/jobs/views/manychanges.ts";
 import { showJob } from "../../src/jobs/views/show.ts";

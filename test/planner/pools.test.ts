@@ -5,9 +5,9 @@ import { test } from "node:test";
 import type { ClassSpec } from "../../src/definition/spec.ts";
 import type { QueueRow } from "../../src/jobs/tables/groups.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
-import { Flow, Line, QueueShare } from "../../src/planner/line.ts";
-import { Pools } from "../../src/planner/pools.ts";
-import { Reserved } from "../../src/planner/reserved.ts";
+import { Flow, Line, QueueShare } from "../../src/planner/lines/line.ts";
+import { Pools } from "../../src/planner/placement/pools.ts";
+import { Reserved } from "../../src/planner/placement/reserved.ts";
 import { at, NOON, plainClass, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 

@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AnySpec } from "../../src/definition/spec.ts";
-import { CalendarRefresh } from "../../src/planner/refresh.ts";
-import { withDays } from "../../src/planner/calendars.ts";
+import { CalendarRefresh } from "../../src/planner/schedules/refresh.ts";
+import { withDays } from "../../src/planner/schedules/calendars.ts";
 import { firstDue, ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import { calendarsOf } from "../../src/cluster/answers/calendars.ts";

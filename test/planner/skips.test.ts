@@ -8,7 +8,7 @@ import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
-import { skippingOf } from "../../src/planner/skips.ts";
+import { skippingOf } from "../../src/planner/schedules/skips.ts";
 import { at, NOON } from "../jobs/machine.ts";
 import { Bench, MINUTE, minute } from "./onerun.ts";
 

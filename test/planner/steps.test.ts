@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stepsAtStart } from "../../src/jobs/steps.ts";
+import { stepsAtStart } from "../../src/jobs/workflows/rules.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { amounts, everywhere } from "../jobs/copyplay.ts";
 import { at, daily, HOUR, hourly, spec } from "../jobs/machine.ts";

@@ -6,7 +6,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
-import { dataPlaces, type RemovalCause } from "../../src/jobs/erasure-commands.ts";
+import { dataPlaces, type RemovalCause } from "../../src/jobs/erasures/commands.ts";
 import { connect, type JobHandle } from "../../src/library/index.ts";
 import { layOut, ran, root, TOKEN, until, type RealCluster, type RealNode } from "../support/processes.ts";
 import { unpackedBackup, unpackedBodies, unpackedFiles } from "../support/stored-text.ts";

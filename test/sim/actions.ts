@@ -17,7 +17,7 @@ import { at, HOUR, spec } from "../jobs/machine.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 
 const NAMESPACE = "grouped";
 const ITEMS = 3;

@@ -3,15 +3,15 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { difference, rangeAt } from "../../src/base/ranges.ts";
-import { leftOfDropped } from "../../src/jobs/traces.ts";
-import { segmentOf, type Body } from "../../src/jobs/bodies.ts";
+import { leftOfDropped } from "../../src/jobs/erasures/traces.ts";
+import { segmentOf, type Body } from "../../src/jobs/finished/bodies.ts";
 import { decodeRow } from "../../src/jobs/definition.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { hasExactCounts } from "../../src/migrations/recount.ts";
-import { countPlaceOf } from "../../src/jobs/tables/ended-counts.ts";
+import { countPlaceOf } from "../../src/jobs/finished/counts.ts";
 import { storedEnded } from "../../src/jobs/tables/endedrows.ts";
-import { rangeOf } from "../../src/jobs/tables/segments.ts";
+import { rangeOf } from "../../src/jobs/finished/segments.ts";
 import { FOLDER } from "../../src/storage/bodies/bodyfile.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";

@@ -8,7 +8,7 @@
 import { KEPT } from "../../src/jobs/about.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endings, origins, type HistoryRow } from "../../src/jobs/history.ts";
-import type { DueSpan } from "../../src/jobs/spans.ts";
+import type { DueSpan } from "../../src/jobs/chains/spans.ts";
 import type { UpstreamSpec } from "../../src/definition/spec.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";

@@ -13,7 +13,7 @@ import { placeKey, placeOfKey } from "../../src/jobs/places.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { COUNTED_MINUTES } from "../../src/jobs/tables/completions.ts";
-import { decodeDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { decodeDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { isFailure, jobFlags } from "../../src/jobs/tables/jobtable.ts";
 import { countOfJob, countOfRun } from "../../src/jobs/counted.ts";
 import type { MemoryRows } from "../../src/testing/cluster.ts";

@@ -12,7 +12,7 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { limits } from "../../src/limits.ts";
 import { planLimits } from "../../src/limits/planning.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
-import { jobOf } from "../../src/planner/line-index.ts";
+import { jobOf } from "../../src/planner/lines/line-index.ts";
 import type { Planned } from "../../src/planner/planner.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { at, HOUR, Machine, spec } from "../jobs/machine.ts";

@@ -4,7 +4,7 @@
 import { mayRun, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { ShardClass } from "../../src/jobs/tables/classes.ts";
-import type { KeyId } from "../../src/jobs/tables/key-ids.ts";
+import type { KeyId } from "../../src/jobs/keys/ids.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
 import { demand } from "./oracle.ts";
 import { keyNameOf } from "./places.ts";

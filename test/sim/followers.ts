@@ -11,7 +11,7 @@ import { specOf } from "../../src/jobs/definition.ts";
 import type { JobSpec, UpstreamSpec } from "../../src/definition/spec.ts";
 import { endings, type HistoryRow, origins } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";

@@ -1,9 +1,9 @@
 // Simulates group mappings and OIDC logins, and checks I29: after every entry, each OIDC user has exactly their groups' grants. Every
 // replica is compared with the reference state, so I29 is also checked after restarts and snapshot installs.
 
-import { rowNameOfGroup } from "../../src/jobs/companygroups.ts";
+import { rowNameOfGroup } from "../../src/jobs/access/company-groups.ts";
 import type { State } from "../../src/jobs/state.ts";
-import type { PrincipalFields } from "../../src/jobs/tables/principals.ts";
+import type { PrincipalFields } from "../../src/jobs/access/principals.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";

@@ -8,7 +8,7 @@ import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import type { OperationRow } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow } from "../../src/jobs/operations/table.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";

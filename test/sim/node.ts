@@ -4,7 +4,7 @@
 import { PawlError } from "../../src/base/errors.ts";
 import { assemble } from "../../src/cluster/assemble.ts";
 import type { Assembled } from "../../src/cluster/assemble.ts";
-import { AttachedWorkers } from "../../src/cluster/attachedworkers.ts";
+import { AttachedWorkers } from "../../src/cluster/workers/attached.ts";
 import { MainThreadProbe } from "../../src/cluster/health/own-symptoms.ts";
 import type { Pace } from "../../src/cluster/time/pace.ts";
 import type { FoundStored } from "../../src/cluster/recovery/stored.ts";

@@ -7,7 +7,7 @@
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
-import { isSkipNote } from "../../src/jobs/onerun.ts";
+import { isSkipNote } from "../../src/jobs/schedules/one-run.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import type { Change } from "../../src/jobs/views.ts";

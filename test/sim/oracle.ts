@@ -17,11 +17,11 @@ import type { State } from "../../src/jobs/state.ts";
 import { limits } from "../../src/limits.ts";
 import type { Causes } from "./causes.ts";
 import { afterEndOf } from "../../src/definition/afterend.ts";
-import { NODE_GONE } from "../../src/jobs/everynode.ts";
+import { NODE_GONE } from "../../src/jobs/every-node/rules.ts";
 import { isParentView } from "../../src/jobs/views/copies.ts";
 import { supports } from "../../src/base/state-versions.ts";
 import { wholeDefinition } from "../../src/jobs/views/bodies.ts";
-import { hasNoNode } from "../../src/jobs/breaks.ts";
+import { hasNoNode } from "../../src/jobs/schedules/breaks.ts";
 
 export class Violation extends Error {}
 

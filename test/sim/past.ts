@@ -10,7 +10,7 @@ import { orElse } from "../../src/base/values.ts";
 import { spaceView } from "../../src/cluster/bodies/drop-plan.ts";
 import { rangeAt } from "../../src/base/ranges.ts";
 import { decodeAbout, ownPlaces } from "../../src/jobs/about.ts";
-import { hasData, segmentOf, type MemoryBodies } from "../../src/jobs/bodies.ts";
+import { hasData, segmentOf, type MemoryBodies } from "../../src/jobs/finished/bodies.ts";
 import { BulkWriter } from "../../src/jobs/bulk.ts";
 import { coldKeys, lastNumberIn } from "../../src/jobs/tables/cold.ts";
 import { BLOCK_JOBS, definitionOf } from "../../src/jobs/tables/definitionrows.ts";

@@ -9,7 +9,7 @@ import type { Entry } from "../../src/raft/types.ts";
 import { MemoryRows } from "../../src/testing/cluster.ts";
 import { capacity, ROOM_MIN } from "./node.ts";
 import { demand } from "./oracle.ts";
-import { indexEntry } from "../../src/jobs/bodies.ts";
+import { indexEntry } from "../../src/jobs/finished/bodies.ts";
 
 /** States are compared at every so many entries. */
 const COMPARE_EVERY = 4;

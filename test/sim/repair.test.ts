@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
 import type { Assembled } from "../../src/cluster/assemble.ts";
-import type { ErasurePlan } from "../../src/jobs/erasure-commands.ts";
+import type { ErasurePlan } from "../../src/jobs/erasures/commands.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { at, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";

@@ -5,7 +5,7 @@
 import { supports } from "../../src/base/state-versions.ts";
 import { executionId } from "../../src/base/token.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
-import { findDeadLetter } from "../../src/jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { liveState } from "../../src/jobs/tables/livetable.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";

@@ -9,7 +9,7 @@ import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { jobFlags } from "../../src/jobs/tables/jobtable.ts";
-import type { OperationRow } from "../../src/jobs/tables/operations.ts";
+import type { OperationRow } from "../../src/jobs/operations/table.ts";
 import { at, HOUR, spec } from "../jobs/machine.ts";
 import { seeds } from "../support/seeds.ts";
 import type { SimNode } from "./node.ts";

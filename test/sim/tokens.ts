@@ -2,8 +2,8 @@
 
 import { utf8Text } from "../../src/base/bytes.ts";
 import type { State } from "../../src/jobs/state.ts";
-import { hashRecord } from "../../src/jobs/tables/audit.ts";
-import type { Book, StoredAuditRecord } from "../../src/jobs/auditrecord.ts";
+import { hashRecord } from "../../src/jobs/access/audit-log.ts";
+import type { Book, StoredAuditRecord } from "../../src/jobs/access/audit-record.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { demand } from "./oracle.ts";
 

@@ -7,7 +7,7 @@
 import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { pauseOf, type ShardClass } from "../../src/jobs/tables/classes.ts";
-import type { KeyId } from "../../src/jobs/tables/key-ids.ts";
+import type { KeyId } from "../../src/jobs/keys/ids.ts";
 import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
 import { eligibleNodes } from "../../src/jobs/views/waiting.ts";
 import { limits } from "../../src/limits.ts";

@@ -5,7 +5,7 @@
 // numbers.
 
 import type { HistoryRow } from "../../src/jobs/history.ts";
-import { lastErrorOf } from "../../src/jobs/apply/alert-messages.ts";
+import { lastErrorOf } from "../../src/jobs/alerts/messages.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allAtOnce } from "../../src/base/parts.ts";
-import { firstPlaceOf, indexEntry } from "../../src/jobs/bodies.ts";
-import { Segments } from "../../src/jobs/tables/segments.ts";
+import { firstPlaceOf, indexEntry } from "../../src/jobs/finished/bodies.ts";
+import { Segments } from "../../src/jobs/finished/segments.ts";
 import { BodyFile } from "../../src/storage/bodies/bodyfile.ts";
 import { DamageLog } from "../../src/storage/damage.ts";
 import type { Files, KvOp } from "../../src/storage/disk.ts";

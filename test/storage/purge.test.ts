@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { PLACED_FORMAT } from "../../src/jobs/endedrow.ts";
+import { PLACED_FORMAT } from "../../src/jobs/finished/row.ts";
 import type { KvOp } from "../../src/storage/disk.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";
 import { findOldVersions } from "../../src/storage/disk/table-format.ts";

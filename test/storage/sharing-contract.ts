@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { ClosedBodies } from "../../src/base/backup-address.ts";
 import { utf8Bytes } from "../../src/base/bytes.ts";
-import { firstPlaceOf, segmentOf } from "../../src/jobs/bodies.ts";
+import { firstPlaceOf, segmentOf } from "../../src/jobs/finished/bodies.ts";
 import { listBackups, objectsOf, sourceIn } from "../../src/storage/backups/catalog.ts";
 import { takeBackup, type BackupAttempt, type TakenBackup } from "../../src/storage/backups/scheduled.ts";
 import { ArchivedError, DeniedError, type BackupStore } from "../../src/storage/backups/store.ts";

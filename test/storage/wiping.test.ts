@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { utf8Bytes } from "../../src/base/bytes.ts";
-import { firstPlaceOf } from "../../src/jobs/bodies.ts";
+import { firstPlaceOf } from "../../src/jobs/finished/bodies.ts";
 import { emptyHistoryRow } from "../../src/jobs/history.ts";
 import { limits } from "../../src/limits.ts";
 import { LevelDisk } from "../../src/storage/disk/leveldisk.ts";

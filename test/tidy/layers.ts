@@ -78,6 +78,12 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 /** What only files older than the linter may import besides: they stay where they are. */
 const olderLayers: Readonly<Record<string, readonly string[]>> = { api: ["client"] };
 
+/** The folders of jobs/ that hold one feature each: its rules, its tables and its commands. */
+const subjects = [
+  "access", "alerts", "chains", "dead-letters", "erasures", "every-node", "families", "finished", "keys", "managed", "operations", "pods",
+  "schedules", "targets", "workflows",
+];
+
 /** Sub-folder of a room -> others of the same room that it may import. What stands at the top of a room all of its folders may use. */
 export const folders: Readonly<Record<string, readonly string[]>> = {
   "cluster/leading": ["members", "time", "upkeep", "figures"],
@@ -89,11 +95,12 @@ export const folders: Readonly<Record<string, readonly string[]>> = {
   "cluster/snapshots": [],
   "cluster/time": [],
   "cluster/figures": [],
-  "jobs/views": ["apply", "families", "tables"],
-  "jobs/health": ["views", "apply", "families", "tables"],
-  "jobs/apply": ["families", "tables"],
-  "jobs/families": ["apply", "tables"],
-  "jobs/tables": [],
+  "cluster/workers": ["leading"],
+  "jobs/views": ["apply", "tables", ...subjects],
+  "jobs/health": ["views", "apply", "tables", ...subjects],
+  "jobs/apply": ["tables", ...subjects],
+  "jobs/tables": subjects,
+  ...Object.fromEntries(subjects.map((subject) => [`jobs/${subject}`, ["apply", "tables", ...subjects]])),
   "storage/backups": ["copies", "bodies"],
   "storage/copies": ["state", "history", "bodies", "disk", "log"],
   "storage/state": ["history", "filter"],

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
-import { type PodTakeover } from "../../src/jobs/pods.ts";
+import { type PodTakeover } from "../../src/jobs/pods/types.ts";
 import { limits } from "../../src/limits.ts";
 import { failedWith, type PodHost, type RunContext } from "../../src/worker/executor.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import type { LeaderMessage } from "../../src/dispatch/messages.ts";
-import { MemoryBodies } from "../../src/jobs/bodies.ts";
+import { MemoryBodies } from "../../src/jobs/finished/bodies.ts";
 import type { Command } from "../../src/jobs/command.ts";
 import { ResultCursor, resultOutcome, ResultWriter } from "../../src/jobs/items.ts";
 import { limits } from "../../src/limits.ts";

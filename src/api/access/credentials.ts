@@ -46,7 +46,7 @@ export function parseTokenId(text: string): string | undefined {
   return sum !== undefined && sum === encodeChecksum(body) ? id : undefined;
 }
 
-/** Makes a reset code. Its hash includes the login epoch (jobs/loginstate.ts), so restoring a backup can't revive used codes. */
+/** Makes a reset code. Its hash includes the login epoch (jobs/access/logins.ts), so restoring a backup can't revive used codes. */
 export function newCode(epoch: string): { readonly code: string; readonly hash: string } {
   const code = randomBase62(CODE_CHARS);
   return { code, hash: digest(code + epoch) };

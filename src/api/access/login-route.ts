@@ -4,7 +4,7 @@
 // (I2) A single log entry both sets the password and consumes the code. If two requests use the same code, only one succeeds.
 
 import { PawlError } from "../../base/errors.ts";
-import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
+import type { Principal, PrincipalFields } from "../../jobs/access/principals.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import type { System } from "../../system.ts";
 import { HttpRefusal, problems } from "../problem.ts";

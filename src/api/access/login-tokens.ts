@@ -4,8 +4,8 @@
 // (L3) A session created from another credential never outlives that credential.
 
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import type { LoginState } from "../../jobs/loginstate.ts";
-import type { Principal } from "../../jobs/tables/principals.ts";
+import type { LoginState } from "../../jobs/access/logins.ts";
+import type { Principal } from "../../jobs/access/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { SECOND_MS } from "../../base/duration.ts";

@@ -1,7 +1,7 @@
 // The main thread's copy of all users and tokens, refreshed after every change. The core rechecks permissions against its own state.
 
 import { Rights } from "../../jobs/access.ts";
-import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
+import type { Principal, PrincipalFields } from "../../jobs/access/principals.ts";
 import type { Backend } from "../backend.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Change, ChangeOrigin, Consistency } from "../../jobs/views.ts";

@@ -4,7 +4,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatDuration, formatInstant, parseDuration } from "../../base/time.ts";
-import type { Principal } from "../../jobs/tables/principals.ts";
+import type { Principal } from "../../jobs/access/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";

@@ -5,7 +5,7 @@
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import { parseGrant } from "../../jobs/access.ts";
-import type { Principal, PrincipalFields } from "../../jobs/tables/principals.ts";
+import type { Principal, PrincipalFields } from "../../jobs/access/principals.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import type { Json } from "../present.ts";

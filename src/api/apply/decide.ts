@@ -6,8 +6,8 @@ import { PawlError } from "../../base/errors.ts";
 import type { ApplyItem, ApplyStepItem, FieldChange, PlannedItem, RoomUse } from "../../protocol/apply.ts";
 import { isSeries, isTimed, keyIn, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import { allFields, policyFields, propertyFields, type Field, type FieldValues } from "../../definition/table.ts";
-import { EVERYWHERE, type ApplyStep, type ManagedItemState, type ManagedJobState } from "../../jobs/managed.ts";
-import type { CalendarFields } from "../../jobs/tables/calendars.ts";
+import { EVERYWHERE, type ApplyStep, type ManagedItemState, type ManagedJobState } from "../../jobs/managed/types.ts";
+import type { CalendarFields } from "../../jobs/schedules/calendars.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import type { StepChange } from "../../jobs/views.ts";
 import { eventsOf } from "../../schedule/schedule.ts";
@@ -16,7 +16,7 @@ import { checkFuture } from "../job-input/schedule.ts";
 import { fieldChanges, jobFields, parseSpec, settingFields, type WantedItem } from "./desired-state.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
-import { whyTooLargeToCopy } from "../../jobs/everynode.ts";
+import { whyTooLargeToCopy } from "../../jobs/every-node/rules.ts";
 
 export type ItemCase = {
   readonly set: string;

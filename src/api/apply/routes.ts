@@ -4,7 +4,14 @@ import { PawlError } from "../../base/errors.ts";
 import { formatInstant, parseInstant } from "../../base/time.ts";
 import type { AppliedName, ApplyItem, ApplyStepItem, ItemError, PlannedItem, PlanResult } from "../../protocol/apply.ts";
 import { runsPrograms } from "../../jobs/access.ts";
-import { EVERYWHERE, sourceDigest, type ClassHeadroom, type ItemLookup, type ManagedItemState, type SetRow } from "../../jobs/managed.ts";
+import {
+  EVERYWHERE,
+  sourceDigest,
+  type ClassHeadroom,
+  type ItemLookup,
+  type ManagedItemState,
+  type SetRow,
+} from "../../jobs/managed/types.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { secretNamesIn } from "../../jobs/run-secrets.ts";
 import { limits } from "../../limits.ts";

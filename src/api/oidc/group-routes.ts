@@ -3,8 +3,8 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { groupOfRow, rowNameOfGroup } from "../../jobs/companygroups.ts";
-import type { Principal } from "../../jobs/tables/principals.ts";
+import { groupOfRow, rowNameOfGroup } from "../../jobs/access/company-groups.ts";
+import type { Principal } from "../../jobs/access/principals.ts";
 import type { Requester } from "../access/authentication.ts";
 import { deleted } from "../../protocol/access.ts";
 import { awaitFresh, changeWithRetry, type PrincipalRows } from "../access/principals.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../protocol/revisions.ts";
 import { splitCopyId } from "../../definition/copies.ts";
 import { isTimed, type JobPatch, type JobSpec } from "../../definition/spec.ts";
-import { ownCommit } from "../../jobs/managed.ts";
+import { ownCommit } from "../../jobs/managed/types.ts";
 import type { Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
@@ -34,7 +34,7 @@ import { checkSecrets } from "../routes/secrets.ts";
 import { checkEventsLeft, checkFuture } from "../job-input/schedule.ts";
 import { checkCondition, etagOf, firstAnswer, parsePrecondition } from "../routes/update-job.ts";
 import { refuseBackupJob } from "../job-input/backup-job.ts";
-import type { StoredAuditRecord } from "../../jobs/auditrecord.ts";
+import type { StoredAuditRecord } from "../../jobs/access/audit-record.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
 import { formatInstant } from "../../base/time.ts";
 import { specFrom, specText } from "../../definition/stored.ts";

@@ -14,7 +14,7 @@ import { read } from "../reading.ts";
 import { PREFIX, route, type Call, type Route } from "../registry.ts";
 import { readQuery } from "../schemas.ts";
 import { DAY_MS } from "../../base/duration.ts";
-import type { EarlyRemoval } from "../../jobs/space.ts";
+import type { EarlyRemoval } from "../../jobs/finished/space.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import { need } from "../access/authentication.ts";
 

@@ -5,7 +5,7 @@ import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { Answer, ChangeOrigin, Consistency } from "../../jobs/views.ts";
-import type { CalendarDate, CalendarFields } from "../../jobs/tables/calendars.ts";
+import type { CalendarDate, CalendarFields } from "../../jobs/schedules/calendars.ts";
 import { limits } from "../../limits.ts";
 import { weekdayNames } from "../../schedule/holidays.ts";
 import type { System } from "../../system.ts";

@@ -4,7 +4,7 @@
 import Type from "typebox";
 import { PawlError, type ErrorCode } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import type { ErasedJob, ErasurePlan, ErasurePlans, ErasureScope, ErasureView } from "../../jobs/erasure-commands.ts";
+import type { ErasedJob, ErasurePlan, ErasurePlans, ErasureScope, ErasureView } from "../../jobs/erasures/commands.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import * as schemas from "../../protocol/erasures.ts";
 import type { Backend } from "../backend.ts";

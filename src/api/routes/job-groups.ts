@@ -5,7 +5,7 @@ import { GROUP_LABEL, itemId, summaryId } from "../../base/derived-ids.ts";
 import { PawlError } from "../../base/errors.ts";
 import { whyRemoved } from "../../jobs/views/bodies.ts";
 import { itemsOf } from "../../jobs/families/relatives.ts";
-import type { CancelledAlong } from "../../jobs/manyjobs.ts";
+import type { CancelledAlong } from "../../jobs/operations/types.ts";
 import type { ChangeOrigin, Consistency, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import * as schemas from "../../protocol/job-groups.ts";

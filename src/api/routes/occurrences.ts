@@ -17,7 +17,7 @@ import { PREFIX, route, type Route } from "../registry.ts";
 import { read, span, type Reader, type Span } from "../reading.ts";
 import { occurrencesQuery } from "../schemas.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
-import { skipNote } from "../../jobs/onerun.ts";
+import { skipNote } from "../../jobs/schedules/one-run.ts";
 
 const LIMIT_DEFAULT = 50;
 const PAGES_MAX = 8;

@@ -2,7 +2,7 @@
 
 import { PawlError } from "../../base/errors.ts";
 import { formatInstant } from "../../base/time.ts";
-import { selectsDeadLetters, type BackfillSpec, type OperationAction, type Selection } from "../../jobs/tables/operations.ts";
+import { selectsDeadLetters, type BackfillSpec, type OperationAction, type Selection } from "../../jobs/operations/table.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";

@@ -3,7 +3,7 @@
 import Type from "typebox";
 import { PawlError } from "../../base/errors.ts";
 import { isTimed } from "../../definition/spec.ts";
-import type { SkipChange, SkipWindow } from "../../jobs/onerun.ts";
+import type { SkipChange, SkipWindow } from "../../jobs/schedules/one-run.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { timezoneOf } from "../../schedule/schedule.ts";

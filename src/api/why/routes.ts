@@ -25,7 +25,7 @@ import { checkZone, dueIn, parseMoment, TimeFormatter, type Moment } from "./mom
 import { afterWaiting, explainRun, hadStarted } from "./run-outcome.ts";
 import type { CopyView } from "../../jobs/views/copyviews.ts";
 import { hashText } from "../../base/checksum.ts";
-import { CROWDED } from "../../jobs/events.ts";
+import { CROWDED } from "../../jobs/schedules/events.ts";
 import { Series } from "../../schedule/series.ts";
 import { hookFor } from "../../base/abilities.ts";
 import { advice } from "../../base/values.ts";

@@ -5,7 +5,7 @@
 import { advice } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { AppliedName, Client, PlannedItem } from "../../client/index.ts";
-import { sourceDigest } from "../../jobs/managed.ts";
+import { sourceDigest } from "../../jobs/managed/types.ts";
 import { recordIn, textIn } from "../import/unknown-values.ts";
 import { refusalText } from "../format/error-messages.ts";
 import { itemKey, upstreamsOf, type FileEntry } from "./entries.ts";

@@ -29,7 +29,7 @@ import { changeCount, commitText, countsOf, deletedFirst, lastApplyText, planAsJ
 import { spawnSync } from "node:child_process";
 import { realpathSync, statSync } from "node:fs";
 import { formatInstant } from "../../base/time.ts";
-import { sourceDigest } from "../../jobs/managed.ts";
+import { sourceDigest } from "../../jobs/managed/types.ts";
 import type { ItemError } from "../../protocol/apply.ts";
 import { batchesOf, requestItem, sendInBatches, wavesOf, type PlanEntry } from "./requests.ts";
 

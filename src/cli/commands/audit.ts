@@ -6,7 +6,7 @@ import { isObject } from "../../base/values.ts";
 import { PawlError } from "../../base/errors.ts";
 import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { AuditRecord, Client } from "../../client/index.ts";
-import { hashRecord } from "../../jobs/tables/audit.ts";
+import { hashRecord } from "../../jobs/access/audit-log.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { exitCodes } from "../exitcodes.ts";

@@ -1,7 +1,7 @@
 // A root shell on one machine, which stays open for a whole deploy. So ssh and sudo ask for a password only once.
 // (S1) The shell holds the machine's deploy lock. If the connection ends, it finishes its current command, deletes the uploads and exits.
 // (S2) The shell runs only lines that start with a random mark, so it can never mistake an upload or a password for a command.
-// (S3) Keys, tokens and passwords don't pass through sudo, which may log its input and output (shell-programs.ts).
+// (S3) Keys, tokens and passwords don't pass through sudo, which may log its input and output.
 
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { randomUUID } from "node:crypto";

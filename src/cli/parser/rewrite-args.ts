@@ -1,4 +1,4 @@
-// Replaces synonyms (synonyms.ts) in a command line with Pawl's own names. Option values and everything after `--` stay as typed.
+// Replaces synonyms in a command line with Pawl's own names. Option values and everything after `--` stay as typed.
 // `withGroup` runs first, because its result decides which commands are loaded.
 
 import type { Command, Option } from "commander";

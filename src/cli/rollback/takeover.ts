@@ -197,7 +197,7 @@ const STILL_BEHIND =
 const TOO_SLOW = "its runs are too slow to catch up, so the ones that it skipped meanwhile stay skipped; see `pawl job history`";
 const SKIPPED_IN_CHAIN = "it was busy when an upstream job finished, and skipped that run; see `pawl job history`";
 
-/** Call this after gap-filler.ts has added the runs that `jobs` missed between the pause and the restore. */
+/** Call this after `GapFiller` has added the runs that `jobs` missed between the pause and the restore. */
 async function catchUp(jobs: readonly ListedJob[], adder: RunAdder, takeover: Takeover): Promise<void> {
   const { client, context, report } = takeover;
   const { system } = context.io;

@@ -2,7 +2,7 @@
 
 import { MINUTE_MS } from "../../base/duration.ts";
 import { utf8Text } from "../../base/bytes.ts";
-import type { Book, StoredAuditRecord } from "../../jobs/auditrecord.ts";
+import type { Book, StoredAuditRecord } from "../../jobs/access/audit-record.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import type { Page, Query } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

@@ -1,9 +1,9 @@
 // Builds the responses to calendar queries. If a calendar rules out all future runs of a job, the response names that job. A list of
 // calendars shows only the next few days off for each.
 
-import { calendarIn, isStopped } from "../../jobs/refresh.ts";
+import { calendarIn, isStopped } from "../../jobs/schedules/refresh.ts";
 import type { State } from "../../jobs/state.ts";
-import type { CalendarRow } from "../../jobs/tables/calendars.ts";
+import type { CalendarRow } from "../../jobs/schedules/calendars.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { Answer } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";

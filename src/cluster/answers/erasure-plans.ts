@@ -2,18 +2,18 @@
 
 import { hookedJobId, hookId, hookNames } from "../../base/abilities.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { erasureProblem, scrubbedRow } from "../../jobs/apply/applyerasures.ts";
+import { erasureProblem, scrubbedRow } from "../../jobs/erasures/apply.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
-import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasure-commands.ts";
+import type { ErasedJob, ErasurePlan, ScrubPlan } from "../../jobs/erasures/commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { isLostRecord, possiblyLostRun } from "../../jobs/lost-runs.ts";
+import { isLostRecord, possiblyLostRun } from "../../jobs/finished/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../jobs/dead-letters/table.ts";
 import { definitionOf, withoutDeparted } from "../../jobs/tables/definitionrows.ts";
 import { findDeleted } from "../../jobs/tables/job-ids.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
-import { decodeEarlier } from "../../jobs/tables/placing.ts";
+import { decodeEarlier } from "../../jobs/finished/placing.ts";
 import { removalOf } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { erasureLimits } from "../../limits/erasure.ts";

@@ -1,17 +1,17 @@
 // Finds the jobs that an erasure's selection misses: relatives, and jobs whose labels went with their `keep` (H50). It takes those that
 // belong to the selection alone, and names the others. An erased job matches no label, so the relatives that stay get a trace of it.
 
-import { mayHaveUnlabeled } from "../../jobs/apply/applyleftovers.ts";
-import { segmentOf, termOf } from "../../jobs/bodies.ts";
+import { mayHaveUnlabeled } from "../../jobs/finished/apply-leftovers.ts";
+import { segmentOf, termOf } from "../../jobs/finished/bodies.ts";
 import { settingsOf } from "../../jobs/definition.ts";
-import { relations, type ErasurePlan, type ErasurePlans, type ErasureScope, type Relation } from "../../jobs/erasure-commands.ts";
+import { relations, type ErasurePlan, type ErasurePlans, type ErasureScope, type Relation } from "../../jobs/erasures/commands.ts";
 import { ancestorsOf } from "../../jobs/families/relatives.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findJob } from "../../jobs/tables/job-ids.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { findItem } from "../../jobs/tables/managedrows.ts";
-import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "../../jobs/traces.ts";
+import { findItem } from "../../jobs/managed/table.ts";
+import { digestsIn, leftOfDropped, traceDigest, traceTerm, type Trace } from "../../jobs/erasures/traces.ts";
 import { bodiesIncomplete, removalOf, wholeDefinition } from "../../jobs/views/bodies.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { planErasure, planJob, rowsUnder, type ErasureSources } from "./erasure-plans.ts";
@@ -21,7 +21,7 @@ import { hookedJobId } from "../../base/abilities.ts";
 import { executionId } from "../../base/token.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { findDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../jobs/dead-letters/table.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 
 type Traced = Kin & { readonly place: number; readonly isReused?: true };

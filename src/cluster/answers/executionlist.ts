@@ -11,7 +11,7 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { decodeDefinition } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { isLostRecord } from "../../jobs/lost-runs.ts";
+import { isLostRecord } from "../../jobs/finished/lost-runs.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";

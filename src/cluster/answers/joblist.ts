@@ -33,7 +33,7 @@ import { isLastPage } from "./stores.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import type { Read } from "./slices.ts";
 import { asksForTraits, hasTraits } from "./search/tablesearch.ts";
-import { skippingOf } from "../../planner/skips.ts";
+import { skippingOf } from "../../planner/schedules/skips.ts";
 import { bootlessOf, parentBlockers, withCopies } from "../../jobs/views/copies.ts";
 import { wholeDefinition, wholePast } from "../../jobs/views/bodies.ts";
 import { lookUp } from "./search/endedindex.ts";

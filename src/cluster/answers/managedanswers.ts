@@ -4,20 +4,27 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { specFrom } from "../../definition/stored.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
-import { itemState } from "../../jobs/apply/applymanaged.ts";
-import { EVERYWHERE } from "../../jobs/managed.ts";
-import type { ClassHeadroom, ItemKind, ItemLookup, ManagedItemState, ManagedAnswer, ManagedQuestion } from "../../jobs/managed.ts";
+import { itemState } from "../../jobs/managed/apply.ts";
+import {
+  EVERYWHERE,
+  type ClassHeadroom,
+  type ItemKind,
+  type ItemLookup,
+  type ManagedAnswer,
+  type ManagedItemState,
+  type ManagedQuestion,
+} from "../../jobs/managed/types.ts";
 import type { State } from "../../jobs/state.ts";
-import { findSet, listPrefix, sourceIn } from "../../jobs/tables/managedrows.ts";
+import { findSet, listPrefix, sourceIn } from "../../jobs/managed/table.ts";
 import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
 import type { ColdPages } from "./stores.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { runsMade } from "../../jobs/apply/recreate.ts";
-import { selectsNode } from "../../jobs/everynode.ts";
+import { runsMade } from "../../jobs/managed/recreate.ts";
+import { selectsNode } from "../../jobs/every-node/rules.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { copiesWithOwnSkips, upcomingSkips } from "../../jobs/apply/copyskips.ts";
+import { copiesWithOwnSkips, upcomingSkips } from "../../jobs/every-node/skips.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { wholeDefinition } from "../../jobs/views/bodies.ts";
 

@@ -1,7 +1,7 @@
 // Lists bulk operations, newest first, with an estimate of the work left in each.
 
 import type { State } from "../../jobs/state.ts";
-import { isAtLetters, type OperationRow } from "../../jobs/tables/operations.ts";
+import { isAtLetters, type OperationRow } from "../../jobs/operations/table.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 

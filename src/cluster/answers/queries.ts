@@ -7,7 +7,7 @@
 
 import { listHolds } from "./holds.ts";
 import { executionId, parseExecutionId, tokenText } from "../../base/token.ts";
-import { mayHaveEvents, withEvent } from "../../jobs/events.ts";
+import { mayHaveEvents, withEvent } from "../../jobs/schedules/events.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
 import { predecessorsOf } from "../../jobs/lineage.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
@@ -63,7 +63,7 @@ import { ResultWaits } from "./results/waits.ts";
 import { everything, type Rights } from "../../jobs/access.ts";
 import { showStepLog } from "../../jobs/views/steps.ts";
 import { backupStatus } from "../../planner/backup-status.ts";
-import { isAtLetters } from "../../jobs/tables/operations.ts";
+import { isAtLetters } from "../../jobs/operations/table.ts";
 import { offeredActions } from "../../jobs/views/actions.ts";
 import { DeadLetterCounts } from "./stats/dead-letter-counts.ts";
 import { TableCounts } from "./stats/table-counts.ts";
@@ -74,8 +74,8 @@ import { planErasures } from "./erasure-scope.ts";
 import { effectsOfDeletion, effectsOfRun } from "../../jobs/families/cancel-effects.ts";
 import { EarlierJobSearch } from "../../jobs/views/earlier-job.ts";
 import { FamilyViews } from "./families/family-views.ts";
-import { currentSequence } from "../../jobs/apply/continued-runs.ts";
-import { withdrawalOf } from "../../jobs/apply/step-attempts.ts";
+import { currentSequence } from "../../jobs/workflows/continued-runs.ts";
+import { withdrawalOf } from "../../jobs/workflows/step-attempts.ts";
 import { ReadAhead } from "./search/read-ahead.ts";
 
 type JobQuery = Extract<Query, { kind: "job" }>;

@@ -2,18 +2,18 @@
 
 import { DAY_MS } from "../../base/duration.ts";
 import { difference, sizeOf, union, type Ranges } from "../../base/ranges.ts";
-import { segmentOf } from "../../jobs/bodies.ts";
+import { segmentOf } from "../../jobs/finished/bodies.ts";
 import { decodeAbout } from "../../jobs/about.ts";
 import { decodeRow, type EndedFacts } from "../../jobs/definition.ts";
-import type { BodyUse, DatabaseUse, DropPlan, SpaceView } from "../../jobs/space.ts";
+import type { BodyUse, DatabaseUse, DropPlan, SpaceView } from "../../jobs/finished/space.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import { storedEnded } from "../../jobs/tables/endedrows.ts";
-import { decodeEarlier } from "../../jobs/tables/placing.ts";
-import { heldIn, listsJobs, type Segment } from "../../jobs/tables/segments.ts";
+import { decodeEarlier } from "../../jobs/finished/placing.ts";
+import { heldIn, listsJobs, type Segment } from "../../jobs/finished/segments.ts";
 import { limits } from "../../limits.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
-import { awaitsSummarizing, eachRow, findNeeds, pageOf, type PagedSteps, type PageRows } from "../../planner/needs.ts";
+import { awaitsSummarizing, eachRow, findNeeds, pageOf, type PagedSteps, type PageRows } from "../../planner/finished/needs.ts";
 import type { BodyStore } from "../../storage/bodies.ts";
 import type { Caller, Read } from "../answers/slices.ts";
 import type { ColdPages, HistoryReader } from "../answers/stores.ts";

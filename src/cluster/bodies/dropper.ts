@@ -3,10 +3,10 @@
 
 import type { Rewrite } from "../../base/parts.ts";
 import { rangeAt, sizeOf, type Ranges } from "../../base/ranges.ts";
-import { hasData, type Body } from "../../jobs/bodies.ts";
+import { hasData, type Body } from "../../jobs/finished/bodies.ts";
 import type { State } from "../../jobs/state.ts";
-import type { Dropped, Segment } from "../../jobs/tables/segments.ts";
-import { leftOfDropped } from "../../jobs/traces.ts";
+import type { Dropped, Segment } from "../../jobs/finished/segments.ts";
+import { leftOfDropped } from "../../jobs/erasures/traces.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import type { BodyStore } from "../../storage/bodies.ts";

@@ -9,14 +9,14 @@ import { difference, intersection, rangeAt, type Range } from "../../base/ranges
 import { limits } from "../../limits.ts";
 import type { BodyFrame } from "./frames.ts";
 import { membersOf, type BodyParts } from "./parts.ts";
-import { segmentOf } from "../../jobs/bodies.ts";
-import { givenUpRecords } from "../../jobs/lost-runs.ts";
-import { erasedNote, type Erasure } from "../../jobs/tables/erasures.ts";
+import { segmentOf } from "../../jobs/finished/bodies.ts";
+import { givenUpRecords } from "../../jobs/finished/lost-runs.ts";
+import { erasedNote, type Erasure } from "../../jobs/erasures/table.ts";
 import { settingNames } from "../../jobs/tables/settings.ts";
 import { erasing } from "../../storage/bodies.ts";
 import type { HistoryBatch } from "../../storage/history.ts";
 import type { FetchedHistory } from "../snapshots/historyfetch.ts";
-import { leftOfDropped } from "../../jobs/traces.ts";
+import { leftOfDropped } from "../../jobs/erasures/traces.ts";
 
 /** `peers` haven't been asked for this range yet. Those that have all lack it up to `lackedTo`. */
 type Request = { readonly range: Range; readonly peers: string[]; lackedTo: number; asked: string | undefined };

@@ -19,7 +19,7 @@ import { memberViews, type ViewParts } from "../members/clusterview.ts";
 import type { Replica } from "../replica.ts";
 import type { DiskSpace } from "../upkeep/diskspace.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";
-import type { RetentionLag } from "../../jobs/space.ts";
+import type { RetentionLag } from "../../jobs/finished/space.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import type { StoredSecret } from "../../jobs/run-secrets.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";

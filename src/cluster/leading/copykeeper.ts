@@ -3,7 +3,7 @@
 
 import type { Command } from "../../jobs/command.ts";
 import type { NodeRow } from "../../jobs/tables/nodes.ts";
-import { planCopies } from "../../planner/copies.ts";
+import { planCopies } from "../../planner/every-node.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { TrustedClock } from "../time/clock.ts";
 import type { HousekeepingParts } from "../upkeep/housekeeping.ts";

@@ -1,12 +1,12 @@
 // Sends state changes to the main thread. That thread needs the users, tokens and logins to authenticate callers, and the known job types
 // to validate jobs.
 
-import { epochOf, type LoginState } from "../../jobs/loginstate.ts";
+import { epochOf, type LoginState } from "../../jobs/access/logins.ts";
 import type { State } from "../../jobs/state.ts";
 import { knownTypes, settingNames } from "../../jobs/tables/settings.ts";
 import type { CoreToFace } from "../port.ts";
-import type { Principal } from "../../jobs/tables/principals.ts";
-import { scopedTypes } from "../../jobs/scopedworkers.ts";
+import type { Principal } from "../../jobs/access/principals.ts";
+import { scopedTypes } from "../../jobs/access/scoped-workers.ts";
 
 export class FaceFeed {
   private readonly post: (message: CoreToFace) => void;

@@ -4,7 +4,7 @@
 // - Segments are dropped before their rows are forgotten, because they hold most of the bytes. But first, the revisions that jobs still
 //   need are carried back into the state. If this node lacks one, only its segment stays, until the next round.
 
-import { hasExpired } from "../../jobs/apply/applybodies.ts";
+import { hasExpired } from "../../jobs/finished/apply-bodies.ts";
 import { needsRecount } from "../../migrations/recount.ts";
 import type { Command } from "../../jobs/command.ts";
 import { decodeRow } from "../../jobs/definition.ts";
@@ -22,7 +22,7 @@ import {
   type AgingRange,
 } from "../../planner/retention.ts";
 import type { ColdPages } from "../answers/stores.ts";
-import { idsIn } from "../../jobs/tables/segments.ts";
+import { idsIn } from "../../jobs/finished/segments.ts";
 
 type Rows = readonly (readonly [string, Uint8Array])[];
 type ExpiryParts = { readonly state: State; readonly cold: ColdPages; readonly pace: { readonly agingPageMs: number } };

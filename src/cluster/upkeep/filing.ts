@@ -1,6 +1,6 @@
-// Paces the rounds of filing-round.ts on the leader (H52). A round has one entry under way at a time, and ends if that is lost.
+// Paces the leader's rounds of filing (H52). A round has one entry under way at a time, and ends if that is lost.
 
-import { untracedOf } from "../../jobs/apply/applyleftovers.ts";
+import { untracedOf } from "../../jobs/finished/apply-leftovers.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
 import { filingLimits } from "../../limits/filing.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -13,21 +13,21 @@ import {
   type PagedSteps,
   type PageRange,
   type PageRows,
-} from "../../planner/needs.ts";
+} from "../../planner/finished/needs.ts";
 import type { Pace } from "../time/pace.ts";
 import type { KeepIo } from "./keep-expiry.ts";
 import type { DiskPace } from "./reclaimer.ts";
 import { decodeAbout, withoutValues, type About } from "../../jobs/about.ts";
-import { fateOf, isSmall } from "../../jobs/apply/applyfiling.ts";
-import { segmentOf } from "../../jobs/bodies.ts";
+import { fateOf, isSmall } from "../../jobs/finished/apply-filing.ts";
+import { segmentOf } from "../../jobs/finished/bodies.ts";
 import { decodeLeft, decodeRow } from "../../jobs/definition.ts";
-import type { FilingPlan, PastRun } from "../../jobs/erasure-commands.ts";
+import type { FilingPlan, PastRun } from "../../jobs/erasures/commands.ts";
 import type { HistoryRow } from "../../jobs/history.ts";
-import { isLastResult, lastLostSequence } from "../../jobs/lost-runs.ts";
+import { isLastResult, lastLostSequence } from "../../jobs/finished/lost-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { coldKeys, lastNumberIn } from "../../jobs/tables/cold.ts";
 import { findEnded, storedEnded } from "../../jobs/tables/endedrows.ts";
-import { decodeWaitingRuns, filingProgress } from "../../jobs/tables/unfiled.ts";
+import { decodeWaitingRuns, filingProgress } from "../../jobs/finished/unfiled.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { Owners } from "../answers/owners.ts";

@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import type { Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { erasureLimits } from "../../limits/erasure.ts";
-import { planLeftovers, planTraces } from "../../planner/leftovers.ts";
+import { planLeftovers, planTraces } from "../../planner/finished/leftovers.ts";
 import type { ColdPages, HistoryReader } from "../answers/stores.ts";
 
 export class KeepExpiry {

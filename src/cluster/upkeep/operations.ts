@@ -5,21 +5,21 @@
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
 import { everything, type Rights } from "../../jobs/access.ts";
-import { backfilling } from "../../jobs/apply/applyoperations.ts";
+import { backfilling } from "../../jobs/operations/apply.ts";
 import type { Command } from "../../jobs/command.ts";
-import { encodeLetters, JobRangeWriter, type RedriveStepItem } from "../../jobs/operationitems.ts";
+import { encodeLetters, JobRangeWriter, type RedriveStepItem } from "../../jobs/operations/items.ts";
 import type { State } from "../../jobs/state.ts";
-import { liveRowsUsed } from "../../jobs/steps.ts";
+import { liveRowsUsed } from "../../jobs/workflows/rules.ts";
 import { coldKeys } from "../../jobs/tables/cold.ts";
-import { decodeDeadLetter } from "../../jobs/tables/deadletters.ts";
+import { decodeDeadLetter } from "../../jobs/dead-letters/table.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { isAtLetters, type OperationFields, type OperationRow, type Selection } from "../../jobs/tables/operations.ts";
+import { isAtLetters, type OperationFields, type OperationRow, type Selection } from "../../jobs/operations/table.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
 import { settleItems } from "../../planner/changes.ts";
-import type { Served } from "../../planner/misfire.ts";
+import type { Served } from "../../planner/schedules/misfire.ts";
 import { refreshResumeStep, ResumedDue } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
@@ -27,7 +27,7 @@ import type { ColdPages } from "../answers/stores.ts";
 import { searchTable, type Records } from "../answers/search/error-search.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
 import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
-import { afterAction } from "../../jobs/breaks.ts";
+import { afterAction } from "../../jobs/schedules/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
 

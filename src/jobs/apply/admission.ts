@@ -4,21 +4,21 @@
 import { supports } from "../../base/state-versions.ts";
 import { DEFAULT_TEMPLATE, isTemplateTag, templateTag } from "../../definition/pod-templates.ts";
 import { ownMax, type ClassSpec } from "../../definition/spec.ts";
-import { stepsObstacle, uncountedAttempts } from "../steps.ts";
+import { stepsObstacle, uncountedAttempts } from "../workflows/rules.ts";
 import { pauseOf, type ShardClass } from "../tables/classes.ts";
 import type { QueueRow } from "../tables/groups.ts";
-import type { KeyId } from "../tables/key-ids.ts";
+import type { KeyId } from "../keys/ids.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
-import { runExpiresAtMs } from "../expiry.ts";
+import { runExpiresAtMs } from "../schedules/expiry.ts";
 import type { State } from "../state.ts";
 import { nodeTag } from "../../definition/copies.ts";
 import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { BINDING_BITS, hasAbilities } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { mayUseSpareSlot, spareSlots, spareSlotsInUse, withSpareSlots, type SpareSlotNeeds } from "../spare-slots.ts";
-import { withFreedSlots } from "../unanswered.ts";
+import { mayUseSpareSlot, spareSlots, spareSlotsInUse, withSpareSlots, type SpareSlotNeeds } from "../alerts/spare-slots.ts";
+import { withFreedSlots } from "../targets/unanswered.ts";
 
 /** Job types that every node recognizes, even a node on which they are disabled. */
 const builtInTypes: readonly string[] = ["noop", "http", "shell", "email"];

@@ -3,7 +3,7 @@
 // (B1) A job that is refused is refused alone; what was done of the others is durable with the entry.
 
 import { ByteReader } from "../../base/bytes.ts";
-import { calendarProblem } from "./applycalendars.ts";
+import { calendarProblem } from "../schedules/apply-calendars.ts";
 import { copier, endIfPassed, findJob, notAnInstant } from "./applychanges.ts";
 import { hashText } from "../../base/checksum.ts";
 import { Bulk, mayReplace } from "../bulk.ts";
@@ -13,11 +13,11 @@ import type { Origin } from "../tables/definitionrows.ts";
 import { forgetEnded, makeRoom, findEnded, storedEnded } from "../tables/endedrows.ts";
 import type { Interned } from "../tables/interned.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull, identityProblem, typeProblem } from "./newjob.ts";
-import { limitRuns } from "../tables/runcounts.ts";
-import { tie, tieProblem } from "./linking.ts";
+import { limitRuns } from "../schedules/run-counts.ts";
+import { tie, tieProblem } from "../chains/linking.ts";
 import type { ExistingJob, RefusedJob, Reply } from "../reply.ts";
 import type { State } from "../state.ts";
-import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
+import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../every-node/rules.ts";
 import { assignParts, classParts, scheduleParts } from "../policies.ts";
 import type { PolicyParts } from "../policies.ts";
 import { setHold } from "./holding.ts";

@@ -1,13 +1,12 @@
 // Owns: what callers' commands do to the rows: create, update, cancel, pause, resume, trigger, cancel an execution.
 // (A3) A change to a job whose due time has passed is stale until that due time has its record: the leader puts it into the same
-//      entry in front of the change (H1f). src/jobs/breaks.ts has the exception.
+//      entry in front of the change (H1f). src/jobs/schedules/breaks.ts has the exception.
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { hashText } from "../../base/checksum.ts";
 import { encodeAbout } from "../about.ts";
 import type { About } from "../about.ts";
-import { waitsThrough, afterAction, waitsThroughShortage } from "../breaks.ts";
-import type { SpecAfter } from "../breaks.ts";
+import { afterAction, waitsThrough, waitsThroughShortage, type SpecAfter } from "../schedules/breaks.ts";
 import { takeDefinition, takeRef, UNFINISHED_CANCEL } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
@@ -15,54 +14,53 @@ import { specFrom, splitText, untimedIn } from "../../definition/stored.ts";
 import { decodeDefinition, settingsOf } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore, undoOf, type Turn } from "../past.ts";
-import { isMessage } from "../alertretry.ts";
+import { isMessage } from "../alerts/retries.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
-import { dropDeadLetter, findDeadLetter, moveDeadLetter } from "../tables/deadletters.ts";
+import { dropDeadLetter, findDeadLetter, moveDeadLetter } from "../dead-letters/table.ts";
 import { definitionOf, addDefinition } from "../tables/definitionrows.ts";
 import { changeEnded, findEnded, forgetEnded, makeRoom } from "../tables/endedrows.ts";
 import { eventCode } from "../tables/eventlog.ts";
 import { awaitsResume, runningOf } from "./admission.ts";
-import { countDropped } from "./alert-messages.ts";
-import { calendarProblem } from "./applycalendars.ts";
-import { addAbout, release, spansByHand } from "./chains.ts";
+import { countDropped } from "../alerts/messages.ts";
+import { calendarProblem } from "../schedules/apply-calendars.ts";
+import { addAbout, release, spansByHand } from "../chains/dependencies.ts";
 import {
   cancelLive, closeIfOver, dropVersion, ending, leaveIfDone, makeExecution, origin, recordUnrun, retire, unlink,
 } from "./executions.ts";
-import { tie, tieProblem } from "./linking.ts";
+import { tie, tieProblem } from "../chains/linking.ts";
 import { reclass } from "./reclass.ts";
 import { acquireClass, acquireSchedule, classFits, scheduleFits } from "../policies.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isUsedUp, limitRuns, runCountOf } from "../tables/runcounts.ts";
+import { isUsedUp, limitRuns, runCountOf } from "../schedules/run-counts.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull } from "./newjob.ts";
-import { awaitsRefresh, isStopped } from "../refresh.ts";
+import { awaitsRefresh, isStopped } from "../schedules/refresh.ts";
 import { refused, refusedField, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
 import { setCancelledHold, setHold } from "./holding.ts";
-import { holdInterval } from "./afterend.ts";
-import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../everynode.ts";
-import { conversionProblem, lastDueOfCopies, runsOfCopies } from "./conversion.ts";
-import { Copier, triggerCopies } from "./everynode.ts";
-import type { NodeCounts } from "./everynode.ts";
+import { holdInterval } from "../schedules/after-end.ts";
+import { firstCopyProblem, parentProblem, runsOnEveryNode } from "../every-node/rules.ts";
+import { conversionProblem, lastDueOfCopies, runsOfCopies } from "../every-node/conversion.ts";
+import { Copier, triggerCopies, type NodeCounts } from "../every-node/parents.ts";
 import { findJob, rememberDeleted } from "../tables/job-ids.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { forgetBackups } from "./backups.ts";
 import { supports } from "../../base/state-versions.ts";
 import { stopDeletedRuns } from "./deleted-runs.ts";
-import { rescheduleProblem, rescheduleWarning, restartProblem } from "./restarts.ts";
+import { rescheduleProblem, rescheduleWarning, restartProblem } from "../workflows/restarts.ts";
 import { triggerRepeats } from "../repeats.ts";
 import { deletedEnd, leaveGroup } from "../families/group-items.ts";
 import { noRunRoom } from "../run-room.ts";
 import { expectHook } from "../families/hooks.ts";
 import { isGroupItem } from "../families/relatives.ts";
-import { listJob } from "../tables/unfiled.ts";
+import { listJob } from "../finished/unfiled.ts";
 import { enlargeRuns } from "./enlarged-runs.ts";
-import { claimId, keepId } from "./kept-ids.ts";
+import { claimId, keepId } from "../families/kept-ids.ts";
 import { awaitOutcome, ignoreOutcome } from "./late-outcomes.ts";
-import { carryEvents, isSeriesJob, recordedEvents, unrecordEvent } from "../events.ts";
-import { correctRuns } from "./corrected-runs.ts";
+import { carryEvents, isSeriesJob, recordedEvents, unrecordEvent } from "../schedules/events.ts";
+import { correctRuns } from "../targets/corrected-runs.ts";
 
 export const copier: Copier = new Copier({ applyCreate, applyUpdate, applyPause, applyResume, applyCancel, cancel, current, findJob });
 

@@ -1,40 +1,40 @@
 // Owns: the two hot commands: what the leader planned and what became of attempts. Loops over packed items, no object per item.
 
 import { supports } from "../../base/state-versions.ts";
-import { countedAttempts } from "../steps.ts";
+import { countedAttempts } from "../workflows/rules.ts";
 import { awaitsReplaced, isFull, isOnHold, mayStart, sharedObstacle } from "./admission.ts";
-import { orphan } from "./applypods.ts";
-import { settleSnoozed } from "./applysteps.ts";
-import { addAbout, chainOf } from "./chains.ts";
+import { orphan } from "../pods/apply.ts";
+import { settleSnoozed } from "../workflows/steps.ts";
+import { addAbout, chainOf } from "../chains/dependencies.ts";
 import {
   cancelLive, endExecution, ending, expireExecution, loseExecution, makeExecution, origin, recordUnrun, requeueExecution, retryExecution,
   startExecution, unlink,
 } from "./executions.ts";
 import type { Ending } from "./executions.ts";
-import { noteUnsent } from "./alert-messages.ts";
+import { noteUnsent } from "../alerts/messages.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import type { About, EndRef } from "../about.ts";
 import { PlanCursor, planType, ResultCursor, resultOutcome, isUnheld } from "../items.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { countRun } from "../tables/runcounts.ts";
+import { countRun } from "../schedules/run-counts.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { State } from "../state.ts";
-import { awaitsRefresh } from "../refresh.ts";
+import { awaitsRefresh } from "../schedules/refresh.ts";
 import { isUnsure } from "../unsure.ts";
 import { omissionIn, splitWarned } from "../warnings.ts";
-import { dropPassedOfParent } from "./copyskips.ts";
-import { coversSkip, takeSkip } from "./skipping.ts";
-import { carryFailures, countFailure } from "./outcomes.ts";
+import { dropPassedOfParent } from "../every-node/skips.ts";
+import { coversSkip, takeSkip } from "../schedules/skipping.ts";
+import { carryFailures, countFailure } from "../dead-letters/outcomes.ts";
 import { awaitsRunRoom } from "../run-room.ts";
-import { applyParking, awaitTarget, noteUnsentAttempt } from "./target-waits.ts";
+import { applyParking, awaitTarget, noteUnsentAttempt } from "../targets/apply.ts";
 import { isAtMostOnce } from "../delivery.ts";
 import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.ts";
-import { keepPlace } from "./places-in-order.ts";
+import { keepPlace } from "../keys/places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
-import { CROWDED, recordEvents, isSeriesJob } from "../events.ts";
-import { dueExpiresAtMs, EXPIRED, runExpiresAtMs } from "../expiry.ts";
-import { correctRun } from "./corrected-runs.ts";
+import { CROWDED, recordEvents, isSeriesJob } from "../schedules/events.ts";
+import { dueExpiresAtMs, EXPIRED, runExpiresAtMs } from "../schedules/expiry.ts";
+import { correctRun } from "../targets/corrected-runs.ts";
 
 /** So many rows are prefetched together: all their cache lines fit into the processor's first two caches. */
 const PREFETCH_ITEMS = 128;

@@ -9,15 +9,15 @@ import { eventCode } from "../tables/eventlog.ts";
 import { dropGoneWorker, storeGoneWorker } from "../tables/gone-workers.ts";
 import { supports } from "../../base/state-versions.ts";
 import { liveState } from "../tables/livetable.ts";
-import { moveTo, orphan } from "./applypods.ts";
+import { moveTo, orphan } from "../pods/apply.ts";
 import { noteTypes } from "./applysettings.ts";
 import { loseExecution, requeueExecution } from "./executions.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { State } from "../state.ts";
 import { rulesOf } from "../versions.ts";
 import { limits } from "../../limits.ts";
-import { nodeChanged, noteBoot } from "./applycopies.ts";
-import { isForeignName, namesAtQuota, noteScopedTypes, quotaNamespaceOf } from "../scopedworkers.ts";
+import { nodeChanged, noteBoot } from "../every-node/copies.ts";
+import { isForeignName, namesAtQuota, noteScopedTypes, quotaNamespaceOf } from "../access/scoped-workers.ts";
 import { submittableTypes } from "../abilities.ts";
 
 /** The first command of a cluster's life; a second one, proposed by a leader that did not know, changes nothing. */

@@ -17,7 +17,7 @@ import { supports } from "../../base/state-versions.ts";
 import type { State } from "../state.ts";
 import { makeUnsure } from "../unsure.ts";
 import { PAUSED_BY_RESTORE, branchOf, endBranch, noteInheritedTokens } from "../lineage.ts";
-import { noteLostRuns } from "../lost-runs.ts";
+import { noteLostRuns } from "../finished/lost-runs.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
 import { specBytes } from "../../definition/stored.ts";
 import { putBackupRecord } from "../backups.ts";

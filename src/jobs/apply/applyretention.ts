@@ -7,18 +7,18 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { decodeAbout } from "../about.ts";
 import { coldKeys, dayAndPlaceIn } from "../tables/cold.ts";
 import { decodeDefinition, decodeEnded, decodeLeft, decodeRow, encodeDefinition } from "../definition.ts";
-import { dropDeadLetter } from "../tables/deadletters.ts";
+import { dropDeadLetter } from "../dead-letters/table.ts";
 import { changeEnded, removeEnded, storedEnded } from "../tables/endedrows.ts";
-import { rememberEnd } from "../tables/managedrows.ts";
+import { rememberEnd } from "../managed/table.ts";
 import type { State } from "../state.ts";
 import { utf8Text } from "../../base/bytes.ts";
 import type { Ended, EndedFacts } from "../definition.ts";
-import { idsIn } from "../tables/segments.ts";
-import type { Removal } from "../bodies.ts";
-import { withoutBody } from "../keep.ts";
+import { idsIn } from "../finished/segments.ts";
+import type { Removal } from "../finished/bodies.ts";
+import { withoutBody } from "../finished/keep.ts";
 import { findDeleted } from "../tables/job-ids.ts";
-import { dropKeep } from "../tables/placing.ts";
-import { decodeLeftovers } from "../tables/leftovers.ts";
+import { dropKeep } from "../finished/placing.ts";
+import { decodeLeftovers } from "../finished/leftovers.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -10,8 +10,8 @@ import type { StoredHalt } from "../tables/groups.ts";
 import type { NodeOffer } from "../tables/nodes.ts";
 import { knownTypes, settingNames } from "../tables/settings.ts";
 import type { State } from "../state.ts";
-import { notifyTroubles } from "./alert-messages.ts";
-import { settingChanged } from "./applycopies.ts";
+import { notifyTroubles } from "../alerts/messages.ts";
+import { settingChanged } from "../every-node/copies.ts";
 import { submittableTypes } from "../abilities.ts";
 
 function isHalt(name: string): boolean {

@@ -12,7 +12,7 @@ import type { ClassSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
 import { parseClass } from "../../definition/stored.ts";
-import { undecidedProblem } from "./kept-ids.ts";
+import { undecidedProblem } from "../families/kept-ids.ts";
 
 export type NewRow = {
   readonly idHash: number;

@@ -4,7 +4,7 @@ import { acquireClass } from "../policies.ts";
 import type { State } from "../state.ts";
 import { moveRunning } from "../tables/occupancy.ts";
 import { runningOf } from "./admission.ts";
-import { movePlaces } from "./places-in-order.ts";
+import { movePlaces } from "../keys/places-in-order.ts";
 
 /** The job's running attempts count for its new queue and key from now on (H17b). */
 export function reclass(state: State, job: number, classText: string): void {

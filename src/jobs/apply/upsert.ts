@@ -19,9 +19,9 @@ import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted, forgetDeleted } from "../tables/job-ids.ts";
 import { findEnded, forgetEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { managerOf } from "../tables/managedrows.ts";
-import { limitRuns } from "../tables/runcounts.ts";
-import { calendarProblem } from "./applycalendars.ts";
+import { managerOf } from "../managed/table.ts";
+import { limitRuns } from "../schedules/run-counts.ts";
+import { calendarProblem } from "../schedules/apply-calendars.ts";
 import {
   additionProblem,
   addJob,
@@ -35,20 +35,20 @@ import {
 } from "./applychanges.ts";
 import { cancelLive, dropVersion, ending, origin } from "./executions.ts";
 import { identityProblem, typeProblem } from "./newjob.ts";
-import { revive } from "./revive.ts";
+import { revive } from "../dead-letters/revive.ts";
 import { MINUTE_MS } from "../../base/duration.ts";
-import { cancelForRestart, carrySignals, restartProblem } from "./restarts.ts";
-import { carryFailures } from "./outcomes.ts";
-import { keepSignals } from "./mail.ts";
+import { cancelForRestart, carrySignals, restartProblem } from "../workflows/restarts.ts";
+import { carryFailures } from "../dead-letters/outcomes.ts";
+import { keepSignals } from "../workflows/mail.ts";
 import { unblock, waiveHooks } from "../families/hooks.ts";
-import { withEarlierBody } from "../earlier-revisions.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
+import { withEarlierBody } from "../finished/earlier-revisions.ts";
+import { findDeadLetter } from "../dead-letters/table.ts";
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
 import { keptLabels, withLabels } from "../families/inheritance.ts";
 import { limits } from "../../limits.ts";
-import { forgetTarget } from "./target-waits.ts";
-import { forgetEvents, isRecorded, isSeriesJob, recordedEvents } from "../events.ts";
-import { hasSteps, isBeingCancelled } from "./kept-ids.ts";
+import { forgetTarget } from "../targets/apply.ts";
+import { forgetEvents, isRecorded, isSeriesJob, recordedEvents } from "../schedules/events.ts";
+import { hasSteps, isBeingCancelled } from "../families/kept-ids.ts";
 import { liveState } from "../tables/livetable.ts";
 
 /** The existing job with the requested id. `job` is 0 if the job has finished. `ended` is set if the job has finished or was deleted. */

@@ -12,14 +12,14 @@ import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
-import { managerOf } from "../tables/managedrows.ts";
-import type { Selection } from "../tables/operations.ts";
-import { endSleep, type OpenWait, type StepLog } from "../tables/steplogs.ts";
-import { byDeadline, isWorkflow, logOf, waitsOf as openWaitsOf, pendingWaits, waitsToWake } from "../steps.ts";
-import { endTimers, setWaits } from "./waits.ts";
+import { managerOf } from "../managed/table.ts";
+import type { Selection } from "../operations/table.ts";
+import { endSleep, type OpenWait, type StepLog } from "../workflows/step-logs.ts";
+import { byDeadline, isWorkflow, logOf, waitsOf as openWaitsOf, pendingWaits, waitsToWake } from "../workflows/rules.ts";
+import { endTimers, setWaits } from "../workflows/waits.ts";
 
 import { isSameJob, redefine } from "./applychanges.ts";
-import { openLog } from "./steplife.ts";
+import { openLog } from "../workflows/log-lifetime.ts";
 import { releaseHeld } from "../families/holds.ts";
 import { limits } from "../../limits.ts";
 

@@ -5,13 +5,13 @@ import { DESCENDANTS_COUNTED_MAX, type CancelEffects } from "../../definition/ac
 import { abilityBit } from "../abilities.ts";
 import type { DeadLetterView } from "../followups.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
+import { findDeadLetter, type DeadLetterRow } from "../dead-letters/table.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { runKind } from "../tables/livetable.ts";
-import { isWorkflow } from "../steps.ts";
+import { isWorkflow } from "../workflows/rules.ts";
 import { ancestorsOf, familyOf, isGroupItem } from "./relatives.ts";
 
 function add(effects: CancelEffects, name: keyof CancelEffects): void {

@@ -4,7 +4,7 @@
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import type { ChildOrder } from "../../definition/workflows.ts";
 import { coldKeys, type ColdRows } from "../tables/cold.ts";
-import { required } from "../tables/steplogs.ts";
+import { required } from "../workflows/step-logs.ts";
 
 export type Family = {
   readonly root: number;

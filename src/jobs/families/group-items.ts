@@ -3,12 +3,12 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { endings } from "../history.ts";
-import { unnumbered, type End } from "../spans.ts";
+import { unnumbered, type End } from "../chains/spans.ts";
 import type { State } from "../state.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/links.ts";
-import { release } from "../apply/chains.ts";
-import { noteReaders } from "../tables/leftovers.ts";
+import type { Edge } from "../chains/table.ts";
+import { release } from "../chains/dependencies.ts";
+import { noteReaders } from "../finished/leftovers.ts";
 
 /** A class, for the same reason as `noEnd`. */
 class DeletedEnd {

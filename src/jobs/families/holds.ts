@@ -6,10 +6,10 @@ import { rearm } from "../apply/holding.ts";
 import type { State } from "../state.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { supports } from "../../base/state-versions.ts";
-import { makeDue } from "../apply/waits.ts";
+import { makeDue } from "../workflows/waits.ts";
 import { liveState } from "../tables/livetable.ts";
-import type { StepLog } from "../tables/steplogs.ts";
-import { waitsOf } from "../steps.ts";
+import type { StepLog } from "../workflows/step-logs.ts";
+import { waitsOf } from "../workflows/rules.ts";
 import { ancestorsFrom } from "./relatives.ts";
 
 /** Called when a workflow has failed, and its dead letter has its family. */

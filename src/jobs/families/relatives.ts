@@ -6,12 +6,12 @@ import { supports } from "../../base/state-versions.ts";
 import type { SpecSettings, UpstreamSpec } from "../../definition/spec.ts";
 import { specOf } from "../definition.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter, type DeadLetterRow } from "../tables/deadletters.ts";
+import { findDeadLetter, type DeadLetterRow } from "../dead-letters/table.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted, findJob } from "../tables/job-ids.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { ParentLink } from "../tables/ties.ts";
-import { childId } from "../steps.ts";
+import type { ParentLink } from "./ties.ts";
+import { childId } from "../workflows/rules.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 
 /** `sequence` is the run or dead letter that has the workflow's steps, or 0 once they are gone. `job` is 0 unless that run is live. */

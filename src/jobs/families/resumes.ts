@@ -3,11 +3,11 @@
 import { supports } from "../../base/state-versions.ts";
 import { decodeDefinition, lastEndingOf, settingsOf } from "../definition.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
+import { findDeadLetter } from "../dead-letters/table.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { isFailure } from "../tables/jobtable.ts";
-import type { LoggedStep, StepLog } from "../tables/steplogs.ts";
-import { isFailedStep, waitsOf } from "../steps.ts";
+import type { LoggedStep, StepLog } from "../workflows/step-logs.ts";
+import { isFailedStep, waitsOf } from "../workflows/rules.ts";
 import type { Family } from "./family-table.ts";
 import { findChild } from "./relatives.ts";
 

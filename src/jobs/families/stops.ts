@@ -4,10 +4,10 @@
 import { stepLabel } from "../../definition/steps.ts";
 import type { StoppedCall } from "../../definition/workflows.ts";
 import { limits } from "../../limits.ts";
-import { endWait, makeDue, setWaits } from "../apply/waits.ts";
+import { endWait, makeDue, setWaits } from "../workflows/waits.ts";
 import type { State } from "../state.ts";
-import type { LoggedStep, OpenWait, StepLog } from "../tables/steplogs.ts";
-import { waitsOf } from "../steps.ts";
+import type { LoggedStep, OpenWait, StepLog } from "../workflows/step-logs.ts";
+import { waitsOf } from "../workflows/rules.ts";
 import { hasDescendants, type Family } from "./family-table.ts";
 import { familyOf, findChild } from "./relatives.ts";
 import { isCancelledCall, isWork } from "./resumes.ts";

@@ -7,21 +7,21 @@ import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
 import { decodeDefinition, lastEndingOf, specOf, type Ended } from "../definition.ts";
 import { refused, stale, type Reply } from "../reply.ts";
-import { unnumbered } from "../spans.ts";
+import { unnumbered } from "../chains/spans.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted } from "../tables/job-ids.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { noEnds, type Edge } from "../tables/links.ts";
+import { noEnds, type Edge } from "../chains/table.ts";
 import { findJob, isSameJob } from "../apply/applychanges.ts";
-import { isOver } from "../apply/chains.ts";
+import { isOver } from "../chains/dependencies.ts";
 import { deletedEnd } from "./group-items.ts";
 import { itemsOf } from "./relatives.ts";
-import { follow, lastEnd } from "../apply/linking.ts";
+import { follow, lastEnd } from "../chains/linking.ts";
 import { quotaProblem } from "../apply/newjob.ts";
-import { revive, reviveProblem } from "../apply/revive.ts";
-import { addReader } from "../apply/applyleftovers.ts";
+import { revive, reviveProblem } from "../dead-letters/revive.ts";
+import { addReader } from "../finished/apply-leftovers.ts";
 
 const COMPLETION = countingEnds.indexOf("completion");
 

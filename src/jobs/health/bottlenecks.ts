@@ -9,7 +9,7 @@ import { isAvoidedBy } from "../views/unfit-nodes.ts";
 import { eligibleNodes } from "../views/waiting.ts";
 import type { Bottleneck, MemberLoad } from "./load.ts";
 import type { SlotWait } from "./stuck-runs.ts";
-import { withFreedSlots } from "../unanswered.ts";
+import { withFreedSlots } from "../targets/unanswered.ts";
 
 /** "leader": the run could start, but the leader hasn't got to it. "turn": an older run goes first. */
 type Cause = WaitReason | "leader" | "turn" | "target";

@@ -2,8 +2,8 @@
 
 import { DAY_MS } from "../../base/duration.ts";
 import { difference, intersection, sizeOf, union, type Ranges } from "../../base/ranges.ts";
-import { segmentOf } from "../bodies.ts";
-import { givenUpRecords } from "../lost-runs.ts";
+import { segmentOf } from "../finished/bodies.ts";
+import { givenUpRecords } from "../finished/lost-runs.ts";
 import type { State } from "../state.ts";
 import type { HoldersView, JobSpan } from "./holders-view.ts";
 

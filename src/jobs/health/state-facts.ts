@@ -5,14 +5,14 @@ import { ownerOf } from "../../definition/queues.ts";
 import { limits } from "../../limits.ts";
 import { healthLimits } from "../../limits/health.ts";
 import { typesInUse } from "../apply/applysettings.ts";
-import { books } from "../auditrecord.ts";
+import { books } from "../access/audit-record.ts";
 import { knownTypes } from "../tables/settings.ts";
 import { durableMax } from "../capacity.ts";
 import type { State } from "../state.ts";
-import { liveRowsUsed, stepsObstacle } from "../steps.ts";
-import { keyTimesMax } from "../tables/concurrency-keys.ts";
+import { liveRowsUsed, stepsObstacle } from "../workflows/rules.ts";
+import { keyTimesMax } from "../keys/table.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { findSet, outdatedSets, setCount } from "../tables/managedrows.ts";
+import { findSet, outdatedSets, setCount } from "../managed/table.ts";
 import type { Waits } from "../views.ts";
 import { deliveryOf } from "../views/delivery.ts";
 import type { HealthFacts, LimitUse, RunsWithoutNode, SlotHolder, TokenFacts } from "./facts.ts";
@@ -23,7 +23,7 @@ import { leftoverAdvice } from "../views/leftovers.ts";
 import { blockersOf, eligibleNodes, jobWaitsFor } from "../views/waiting.ts";
 import { rowsBySession } from "../tables/sessionrows.ts";
 import type { WaitSample } from "./stuck-runs.ts";
-import { withFreedSlots } from "../unanswered.ts";
+import { withFreedSlots } from "../targets/unanswered.ts";
 
 export type WaitFacts = Pick<HealthFacts, "withoutNode" | "inPausedQueues" | "stuck" | "slotHolders">;
 

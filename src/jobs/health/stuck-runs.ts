@@ -4,7 +4,7 @@
 import { healthLimits } from "../../limits/health.ts";
 import { targetLimits } from "../../limits/targets.ts";
 import { hasRoom, sharedObstacle, type RunNeeds } from "../apply/admission.ts";
-import { lastErrorOf } from "../apply/alert-messages.ts";
+import { lastErrorOf } from "../alerts/messages.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { podWait } from "../views/pods.ts";
@@ -12,7 +12,7 @@ import { isAvoidedBy, type UnfitNode } from "../views/unfit-nodes.ts";
 import { eligibleNodes, TARGET_WAIT, unansweredText } from "../views/waiting.ts";
 import type { StuckKind, StuckRuns } from "./facts.ts";
 import { isUnavailable } from "../../base/notstarted.ts";
-import { withFreedSlots } from "../unanswered.ts";
+import { withFreedSlots } from "../targets/unanswered.ts";
 
 /** Due runs that wait for nothing but a slot. `job` is the first of them. */
 export type SlotWait = {

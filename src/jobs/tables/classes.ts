@@ -5,7 +5,7 @@ import { splitKey } from "../../definition/per-job.ts";
 import { rateOf, type Rate } from "../../definition/rate.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import type { Groups, QueueRow, Space, StoredHalt } from "./groups.ts";
-import { keyIdOf, type KeyId } from "./key-ids.ts";
+import { keyIdOf, type KeyId } from "../keys/ids.ts";
 
 export type ShardClass = {
   readonly spec: ClassSpec;

@@ -97,7 +97,7 @@ export const coldKeys = {
   pods: "pod/",
   pod: (sequence: number): string => `pod/${hex(sequence, 12)}`,
   podSecrets: (sequence: number): string => `podsecrets/${hex(sequence, 12)}`,
-  /** The steps of a live execution or a dead letter (steplogs.ts). */
+  /** The steps of a live execution or a dead letter (workflows/step-logs.ts). */
   stepLog: (sequence: number): string => `steps/${hex(sequence, 12)}`,
   stepPage: (root: number, page: number): string => `steps/${hex(root, 12)}/${hex(page, 4)}`,
   /** Signals and children of workflows (ties.ts, mailboxes.ts, families.ts). */
@@ -141,7 +141,7 @@ export const coldKeys = {
   operations: "work/",
   operation: (number: number): string => `work/${hex(number, 12)}`,
   backfill: (number: number): string => `backfill/${hex(number, 12)}`,
-  /** How many executions a schedule has made that may make only so many (runcounts.ts). */
+  /** How many executions a schedule has made that may make only so many (schedules/run-counts.ts). */
   runCount: (job: number): string => `runs/${hex(job, 8)}`,
   /** The nodes on which a live execution has failed (failed-nodes.ts). */
   failedNodes: "failedon/",
@@ -149,7 +149,7 @@ export const coldKeys = {
   /** A run that keeps its place in its key's order (kept-places.ts). */
   keptPlaces: "order/",
   keptPlace: (slot: number): string => `order/${hex(slot, 8)}`,
-  /** A live execution's wait for its target (target-waits.ts). */
+  /** A live execution's wait for its target (targets/apply.ts). */
   targetWaits: "target/",
   targetWait: (slot: number): string => `target/${hex(slot, 8)}`,
   /** Failures in a row of a job whose runs were replaced (streaks.ts). */

@@ -14,11 +14,10 @@ import { decodeDefinition, decodeEnded, decodeRow, encodeDefinition, encodeEnded
 import type { Definition, Ended, EndedFacts } from "../definition.ts";
 import type { State } from "../state.ts";
 import { definitionOf, dropDefinition } from "./definitionrows.ts";
-import { dropKeep, noteMove, place, rememberEarlier } from "./placing.ts";
-import type { Leaving } from "./placing.ts";
+import { dropKeep, noteMove, place, rememberEarlier, type Leaving } from "../finished/placing.ts";
 import { supports } from "../../base/state-versions.ts";
 import { ENDING_MASK, jobFlags } from "./jobtable.ts";
-import { unlistJob } from "./unfiled.ts";
+import { unlistJob } from "../finished/unfiled.ts";
 
 const NOTHING = new Uint8Array(0);
 

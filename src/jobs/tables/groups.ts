@@ -5,8 +5,8 @@ import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { isPrivateQueue, ownerOf } from "../../definition/queues.ts";
 import { nextFreeAtMs, opensAtMs, spanMs, type Rate, type RateRules } from "../../definition/rate.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobSpec } from "../../definition/spec.ts";
-import { keyIdOf, wordOf, type KeyId } from "./key-ids.ts";
-import type { StepLogs, StepUsage } from "./steplogs.ts";
+import { keyIdOf, wordOf, type KeyId } from "../keys/ids.ts";
+import type { StepLogs, StepUsage } from "../workflows/step-logs.ts";
 
 /** An upper bound on the number of event types in eventlog.ts. */
 const EVENT_TYPES_MAX = 32;
@@ -153,7 +153,7 @@ export class Groups {
   /** The number of namespaces that have a job quota. */
   quotas = 0;
   /**
-   * The number of times a run waited long enough to reserve a key, queue or node (planner/claims.ts). It is counted only while this process
+   * The number of times a run waited long enough to reserve a key, queue or node (claims.ts). It is counted only while this process
    * is the leader, and isn't replicated.
    */
   claims = 0;

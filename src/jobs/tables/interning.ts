@@ -3,11 +3,11 @@
 import { afterEndOf } from "../../definition/afterend.ts";
 import { splitWindow, type InternedSchedule, type Window } from "../../definition/per-job.ts";
 import { limits } from "../../limits.ts";
-import { calendarIn } from "../refresh.ts";
-import type { Calendars } from "./calendars.ts";
+import { calendarIn } from "../schedules/refresh.ts";
+import type { Calendars } from "../schedules/calendars.ts";
 import { classFrom, type ShardClass } from "./classes.ts";
 import { coldKeys, type ColdRows } from "./cold.ts";
-import type { ConcurrencyKeys } from "./concurrency-keys.ts";
+import type { ConcurrencyKeys } from "../keys/table.ts";
 import type { Groups } from "./groups.ts";
 import { Interned } from "./interned.ts";
 import { PagedColumns } from "./paged-columns.ts";

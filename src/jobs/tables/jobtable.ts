@@ -29,13 +29,13 @@ export const jobFlags = {
   followed: 128,
   /** From version 3 on, in place of `used`: a one-shot that has completed and is not archived yet (endedrows.ts). */
   finished: 0x0800,
-  /** Its schedule makes only so many executions (runcounts.ts). */
+  /** Its schedule makes only so many executions (schedules/run-counts.ts). */
   counted: 0x1000,
   /** It had ended, and came back into the table: earlier records are under another number. */
   revived: 0x2000,
   /** It is over, but one that runs after it waits for it to be redriven. */
   held: 0x4000,
-  /** Its newest execution failed, or nobody knows how it ended, and nobody has decided about that (deadletters.ts). */
+  /** Its newest execution failed, or nobody knows how it ended, and nobody has decided about that (dead-letters/table.ts). */
   dead: 0x8000,
 } as const;
 

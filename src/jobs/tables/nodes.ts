@@ -30,7 +30,7 @@ export type WorkerRow = {
   readonly offer: WorkerOffer;
   /** Whether it may have jobs of the first version, whose classes do not tell their namespace. */
   readonly takesUnnamed: boolean;
-  /** The namespace whose limit this name counts toward (scopedworkers.ts). */
+  /** The namespace whose limit this name counts toward (access/scoped-workers.ts). */
   readonly quotaNamespace?: string;
   /** When it went, as the cluster counts time; 0 while it is there. */
   goneAtMs: number;

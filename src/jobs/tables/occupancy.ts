@@ -3,9 +3,9 @@
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import { isBounded, relaxQueue, type ShardClass } from "./classes.ts";
-import type { ConcurrencyKeys } from "./concurrency-keys.ts";
+import type { ConcurrencyKeys } from "../keys/table.ts";
 import type { JobTable } from "./jobtable.ts";
-import type { KeyId } from "./key-ids.ts";
+import type { KeyId } from "../keys/ids.ts";
 import type { NodeRow } from "./nodes.ts";
 
 type Tables = { readonly jobs: JobTable; readonly keys: ConcurrencyKeys };

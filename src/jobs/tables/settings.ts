@@ -1,5 +1,5 @@
 // Replicated settings for queues, nodes and the cluster. They are stored with the state's scalar fields, sorted by name so that replicas
-// write identical bytes. From state version 5, those that there can be many of are cold rows instead (setting-room.ts).
+// write identical bytes. From state version 5, those that there can be many of are cold rows instead.
 // (O2) When a queue is resumed, its pause setting is replaced by the resume time, even if the queue has no jobs. Users can't delete resume
 //      times, so the oldest is evicted when the table is full.
 
@@ -50,7 +50,7 @@ export const settingNames = {
   sharedKeysSince: "shared-keys-since",
   /** The newest generation of keys that records a copy of a call (call-copies.ts). */
   copiedCalls: "copied-calls",
-  /** The finished jobs that an upgrade has yet to give traces (applyleftovers.ts). */
+  /** The finished jobs that an upgrade has yet to give traces (finished/apply-leftovers.ts). */
   untraced: "untraced",
   /** The day of that upgrade, if `keep` may have removed labels before it. */
   unlabeledDay: "unlabeled-day",

@@ -3,22 +3,22 @@
 
 import { jobActionNames, type OfferedActions } from "../../definition/actions.ts";
 import { findJob } from "../apply/applychanges.ts";
-import { redriveProblem } from "../apply/applyfailures.ts";
-import { copiesToTrigger } from "../apply/everynode.ts";
-import { waitsThrough, waitsThroughShortage } from "../breaks.ts";
+import { redriveProblem } from "../dead-letters/apply.ts";
+import { copiesToTrigger } from "../every-node/parents.ts";
+import { waitsThrough, waitsThroughShortage } from "../schedules/breaks.ts";
 import { isGroupItem } from "../families/relatives.ts";
 import { canSummarize } from "../families/summarize.ts";
 import { canWake } from "../apply/wake.ts";
 import { triggerRepeats } from "../repeats.ts";
 import type { State } from "../state.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
+import { findDeadLetter } from "../dead-letters/table.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
-import { begunProblem, rescheduleWarning, restartProblem } from "../apply/restarts.ts";
+import { begunProblem, rescheduleWarning, restartProblem } from "../workflows/restarts.ts";
 import { deletedRowOf } from "./show.ts";
 import { redriveWarning } from "../families/redrives.ts";
-import { cancellableFailure } from "../apply/final-cancel.ts";
+import { cancellableFailure } from "../families/final-cancel.ts";
 
 export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;

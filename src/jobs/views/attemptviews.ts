@@ -1,7 +1,7 @@
 // View types for a run's attempts and steps.
 
 import type { StepFault, TimelineStep } from "../../definition/steps.ts";
-import type { OpenWait } from "../tables/steplogs.ts";
+import type { OpenWait } from "../workflows/step-logs.ts";
 import type { CancelEffects } from "../../definition/actions.ts";
 
 /** The resources that a command used. */

@@ -6,18 +6,18 @@ import { PawlError } from "../../base/errors.ts";
 import { rangeAt, type Range } from "../../base/ranges.ts";
 import { limits } from "../../limits.ts";
 import { decodeAbout, type About } from "../about.ts";
-import { hasData, indexEntry, rowTerms, segmentOf, traitTerms, type Body, type Removal } from "../bodies.ts";
+import { hasData, indexEntry, rowTerms, segmentOf, traitTerms, type Body, type Removal } from "../finished/bodies.ts";
 import { decodeDefinition, specOf, type Definition, type Ended } from "../definition.ts";
-import { earlierBodyOf, joinedPast } from "../earlier-revisions.ts";
+import { earlierBodyOf, joinedPast } from "../finished/earlier-revisions.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findEnded, storedEnded } from "../tables/endedrows.ts";
-import { decodeEarlier, detailsPlace } from "../tables/placing.ts";
+import { decodeEarlier, detailsPlace } from "../finished/placing.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { hasAged } from "../apply/applyretention.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
-import { keepEndOf } from "../tables/leftovers.ts";
-import { tracedEntry } from "../traces.ts";
+import { keepEndOf } from "../finished/leftovers.ts";
+import { tracedEntry } from "../erasures/traces.ts";
 
 export function bodyAt(state: State, place: number): Body | Removal {
   const removal = removalAt(state, place);

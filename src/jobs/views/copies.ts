@@ -5,7 +5,7 @@ import { limits } from "../../limits.ts";
 import { hasWithdrawn } from "../apply/admission.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { decodeDefinition, lastEndingOf } from "../definition.ts";
-import { copyProblem, lacksCopy } from "../everynode.ts";
+import { copyProblem, lacksCopy } from "../every-node/rules.ts";
 import { endings, type HistoryRow } from "../history.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";

@@ -2,12 +2,12 @@
 
 import { limits } from "../../limits.ts";
 import { countEvents, type News } from "../about.ts";
-import { lastErrorOf } from "../apply/alert-messages.ts";
+import { lastErrorOf } from "../alerts/messages.ts";
 import type { AlertView } from "../followups.ts";
-import { messageOf } from "../alertretry.ts";
+import { messageOf } from "../alerts/retries.ts";
 import type { State } from "../state.ts";
-import type { AlertRow } from "../tables/alerts.ts";
-import { findDeadLetter } from "../tables/deadletters.ts";
+import type { AlertRow } from "../alerts/table.ts";
+import { findDeadLetter } from "../dead-letters/table.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { executionWaitsFor, jobWaitsFor, eligibleNodes } from "./waiting.ts";

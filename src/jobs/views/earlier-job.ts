@@ -1,12 +1,12 @@
-// Finds the job that a run waits for because of their key's order (H46), by the rules of planner/key-order.ts. It reads only replicated
+// Finds the job that a run waits for because of their key's order (H46), by the rules of lines/key-order.ts. It reads only replicated
 // rows, so any member can answer. Keys have no index, so it scans their column.
 
 import { needsOf } from "../apply/admission.ts";
-import { isExclusive, keepsKeyOrder, placeMs } from "../key-order.ts";
+import { isExclusive, keepsKeyOrder, placeMs } from "../keys/order.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { KeyId } from "../tables/key-ids.ts";
+import type { KeyId } from "../keys/ids.ts";
 import type { Blocker } from "../views.ts";
 import { eligibleNodes, executionWaitsFor, jobWaitsFor, keyName } from "./waiting.ts";
 

@@ -3,7 +3,7 @@
 import type { endings, HistoryRow } from "../history.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 import type { CountedStatus, ListedStatus } from "../places.ts";
-import type { OperationAction, OperationFields } from "../tables/operations.ts";
+import type { OperationAction, OperationFields } from "../operations/table.ts";
 import type { CancelEffects } from "../../definition/actions.ts";
 
 export const jobSorts = ["name", "-name", "next_run", "-next_run", "time", "-time"] as const;

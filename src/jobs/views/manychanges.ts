@@ -1,5 +1,5 @@
-// Infers when bulk operations paused or resumed a job. An operation writes no per-job record (applyoperations.ts, W4), so the times come
-// from the operation's own row. That row eventually expires (tables/operations.ts, O2).
+// Infers when bulk operations paused or resumed a job. An operation writes no per-job record (operations/apply.ts, W4), so the times come
+// from the operation's own row. That row eventually expires (operations/table.ts, O2).
 // (M1) An operation's filters can only be matched against the job as it is now. If the result could have been different when the operation
 //      ran, the operation is left out.
 
@@ -7,7 +7,7 @@ import { everything, type Rights } from "../access.ts";
 import type { Turn } from "../past.ts";
 import type { State } from "../state.ts";
 import { DEFAULT_QUEUE, type JobSpec } from "../../definition/spec.ts";
-import type { OperationRow } from "../tables/operations.ts";
+import type { OperationRow } from "../operations/table.ts";
 import { byLabels, hasLabels, labelTerms } from "./filters.ts";
 import { matchesSearch, searchBy } from "./searchtext.ts";
 import { SYSTEM_NAMESPACE } from "../../definition/backup-job.ts";

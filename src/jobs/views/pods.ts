@@ -4,7 +4,7 @@ import { parseToken } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
 import { acceptsJob, hasResources, lacksDefaultTemplate, matchesTags, needsOf } from "../apply/admission.ts";
 import { isPausedSinceRestore, lastInheritedToken } from "../lineage.ts";
-import type { Alternative, EndedAnswer, PodTakeover, PodView } from "../pods.ts";
+import type { Alternative, EndedAnswer, PodTakeover, PodView } from "../pods/types.ts";
 import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { WaitingFor } from "../views.ts";

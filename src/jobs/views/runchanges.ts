@@ -4,7 +4,7 @@ import type { JobSpec } from "../../definition/spec.ts";
 import type { StepWrite } from "../../definition/steps.ts";
 import type { SavedProgress } from "../about.ts";
 import type { RedriveChoice } from "../commandtypes.ts";
-import type { PodWrite } from "../pods.ts";
+import type { PodWrite } from "../pods/types.ts";
 import type { WaitKind } from "../../definition/actions.ts";
 
 /** `value` is JSON, or "" for none. With `executionId`, it goes to that run of the job. */

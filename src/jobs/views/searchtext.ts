@@ -7,7 +7,7 @@ import type { JobSpec } from "../../definition/spec.ts";
 import { settingsFrom } from "../../definition/stored.ts";
 import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
-import type { DeadLetterRow } from "../tables/deadletters.ts";
+import type { DeadLetterRow } from "../dead-letters/table.ts";
 import type { JobFilter } from "../views.ts";
 
 /** A job's searchable text, both as written and after `foldText`. Each field has its own line, so no match spans two fields. */

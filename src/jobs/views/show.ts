@@ -3,11 +3,11 @@
 
 import { utf8Text } from "../../base/bytes.ts";
 import { executionId, tokenText } from "../../base/token.ts";
-import { countedAttempts, uncountedAttempts } from "../steps.ts";
+import { countedAttempts, uncountedAttempts } from "../workflows/rules.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findDeleted } from "../tables/job-ids.ts";
-import { managerOf } from "../tables/managedrows.ts";
-import { runCountOf } from "../tables/runcounts.ts";
+import { managerOf } from "../managed/table.ts";
+import { runCountOf } from "../schedules/run-counts.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import type { Definition, Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -17,7 +17,7 @@ import type { HistoryRow } from "../history.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveStateNames, runKind } from "../tables/livetable.ts";
 import type { JobSpec } from "../../definition/spec.ts";
-import { isOneOffJob, mayHaveEvents, recordedEvents } from "../events.ts";
+import { isOneOffJob, mayHaveEvents, recordedEvents } from "../schedules/events.ts";
 import type { State } from "../state.ts";
 import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from "../views.ts";
 import { showPod } from "./pods.ts";

@@ -3,12 +3,12 @@
 import type { StepFault } from "../../definition/steps.ts";
 import { executionId } from "../../base/token.ts";
 import { limits } from "../../limits.ts";
-import { byDeadline, childId, currentFault, isWorkflow, logOf, pendingWaits, stepsObstacle, timelineStep } from "../steps.ts";
+import { byDeadline, childId, currentFault, isWorkflow, logOf, pendingWaits, stepsObstacle, timelineStep } from "../workflows/rules.ts";
 import type { Rights } from "../access.ts";
 import { durableMax } from "../capacity.ts";
 import type { State } from "../state.ts";
 import type { Space } from "../tables/groups.ts";
-import { lastStep } from "../tables/steplogs.ts";
+import { lastStep } from "../workflows/step-logs.ts";
 import type { WaitingFor } from "../views.ts";
 import { extrasOf } from "./abouts.ts";
 import type { SignalView, StepLogView, StepView, WaitingView } from "./attemptviews.ts";

@@ -3,16 +3,16 @@
 import { advice } from "../../base/values.ts";
 import { executionId } from "../../base/token.ts";
 import { findJob } from "../apply/applychanges.ts";
-import { isOver } from "../apply/chains.ts";
+import { isOver } from "../chains/dependencies.ts";
 import { lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
-import { endFor } from "../spans.ts";
+import { endFor } from "../chains/spans.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import type { Edge } from "../tables/links.ts";
+import type { Edge } from "../chains/table.ts";
 import type { ExecutionViewStatus, WaitingFor } from "../views.ts";
 import type { AwaitedRunView, UpstreamView } from "./chainviews.ts";
 

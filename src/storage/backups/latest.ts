@@ -4,7 +4,7 @@
 import { backoffMs } from "../../base/backoff.ts";
 import { PawlError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
-import { RESTORED_PREFIX } from "../../jobs/loginstate.ts";
+import { RESTORED_PREFIX } from "../../jobs/access/logins.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
 import { headerOf, listBackups, matchesName, type StoredBackup } from "./catalog.ts";

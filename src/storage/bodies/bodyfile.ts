@@ -4,7 +4,7 @@
 import { assert } from "../../base/errors.ts";
 import type { Parts } from "../../base/parts.ts";
 import { rangeAt, union, type Ranges } from "../../base/ranges.ts";
-import { firstPlaceOf, type Body } from "../../jobs/bodies.ts";
+import { firstPlaceOf, type Body } from "../../jobs/finished/bodies.ts";
 import { limits } from "../../limits.ts";
 import { FileHealth, type DamageLog } from "../damage.ts";
 import type { Files } from "../disk.ts";

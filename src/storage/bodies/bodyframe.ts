@@ -9,7 +9,7 @@ import { constants, createZstdCompress, zstdCompressSync, zstdDecompressSync, ty
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
 import type { PawlError } from "../../base/errors.ts";
-import type { Body } from "../../jobs/bodies.ts";
+import type { Body } from "../../jobs/finished/bodies.ts";
 import { orElse } from "../../base/values.ts";
 
 /** "PWB1". */

@@ -6,7 +6,7 @@
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { checksum } from "../../base/checksum.ts";
-import { SEGMENT_PLACES } from "../../jobs/bodies.ts";
+import { SEGMENT_PLACES } from "../../jobs/finished/bodies.ts";
 import type { Blame, FrameHead } from "./bodyframe.ts";
 
 /** "PWX1". */

@@ -8,7 +8,7 @@ import { zstdDecompress, zstdDecompressSync } from "node:zlib";
 import type { SharedObject } from "../../base/backup-address.ts";
 import { PawlError } from "../../base/errors.ts";
 import { union, type Ranges } from "../../base/ranges.ts";
-import { segmentOf } from "../../jobs/bodies.ts";
+import { segmentOf } from "../../jobs/finished/bodies.ts";
 import { limits } from "../../limits.ts";
 import { lengthsIn, PackedFrame, PREAMBLE_BYTES } from "../bodies/bodyframe.ts";
 

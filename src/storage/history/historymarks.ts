@@ -7,7 +7,7 @@ import type { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { assert } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { Ranges } from "../../base/ranges.ts";
-import { firstPlaceOf } from "../../jobs/bodies.ts";
+import { firstPlaceOf } from "../../jobs/finished/bodies.ts";
 
 /**
  * A day is counted from 1970-01-01 UTC; `length` is its file's durable length in bytes, `indexAt` where in it the newest page of its index

@@ -5,7 +5,7 @@
 import { formatInstant } from "../../base/time.ts";
 import { formatCount } from "../../base/values.ts";
 import type { News, StoredNewsEvent, Undelivered } from "../../jobs/about.ts";
-import { unlistedCount } from "../../jobs/tables/alerts.ts";
+import { unlistedCount } from "../../jobs/alerts/table.ts";
 import { limits } from "../../limits.ts";
 import { reasonText } from "../../descriptions/humanize.ts";
 import { isRunProblem, reportedJob, type AlertFindings, type Briefing } from "./context.ts";

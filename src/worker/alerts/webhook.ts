@@ -9,7 +9,7 @@ import { detailedText, discordStyle, plainStyle, slackStyle, Template, wordsOf, 
 import { isJson, type HttpRequest } from "../request.ts";
 import { alertSubject, messageForm, plain, truncate } from "./message.ts";
 import { digest } from "../../base/checksum.ts";
-import { subjectOf, unlistedCount } from "../../jobs/tables/alerts.ts";
+import { subjectOf, unlistedCount } from "../../jobs/alerts/table.ts";
 import type { StoredNewsEvent } from "../../jobs/about.ts";
 import { orElse } from "../../base/values.ts";
 import { failedWith, type RunContext, type RunOutcome } from "../executor.ts";

@@ -2,7 +2,7 @@
 // reused.
 
 import { isObject } from "../../base/values.ts";
-import type { PodRef } from "../../jobs/pods.ts";
+import type { PodRef } from "../../jobs/pods/types.ts";
 import { KubernetesClient, requestFailure, type KubernetesCall } from "../../kubernetes/client.ts";
 import type { Credentials } from "../../kubernetes/credentials.ts";
 import { limits } from "../../limits.ts";

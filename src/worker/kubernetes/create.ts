@@ -3,7 +3,7 @@
 // the old token.
 
 import { pause } from "../../base/pause.ts";
-import type { PodRef } from "../../jobs/pods.ts";
+import type { PodRef } from "../../jobs/pods/types.ts";
 import { requestFailure, type KubernetesError } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";

@@ -5,7 +5,7 @@
 import { messageOf } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { formatDuration } from "../../base/time.ts";
-import type { PodRef } from "../../jobs/pods.ts";
+import type { PodRef } from "../../jobs/pods/types.ts";
 import { requestFailure } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import { failedWith, type PodHost, type RunContext, type RunOutcome } from "../executor.ts";

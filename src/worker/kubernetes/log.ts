@@ -1,7 +1,7 @@
 // Copies a container's log to its attempt's output. The log stream can stall or end at any time, so it can't tell us whether the program is
 // still running.
 
-import type { PodRef } from "../../jobs/pods.ts";
+import type { PodRef } from "../../jobs/pods/types.ts";
 import { requestFailure, type KubernetesError } from "../../kubernetes/client.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";

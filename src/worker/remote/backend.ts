@@ -1,7 +1,7 @@
 // The node services that worker connections depend on.
 
 import type { SavedProgress } from "../../jobs/about.ts";
-import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
+import type { EndedTokens, PodWrite } from "../../jobs/pods/types.ts";
 import type { Investigate } from "../alerts/context.ts";
 import type { OutputSink } from "../executor.ts";
 import type { SendSteps } from "../../handler/step-batches.ts";

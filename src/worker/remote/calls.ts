@@ -1,4 +1,4 @@
-// The messages that a member's main thread (api/workers/) and core thread (cluster/httpworkers.ts) exchange when an HTTP worker calls.
+// The messages that a member's main thread (api/workers/) and core thread (cluster/workers/http.ts) exchange when an HTTP worker calls.
 // Fencing tokens are numeric counters here, not the decimal strings that workers see.
 
 import type { Snooze, StepWrite } from "../../definition/steps.ts";

@@ -5,7 +5,7 @@ import type { ErrorCode } from "../../base/errors.ts";
 import type { StepWrite } from "../../definition/steps.ts";
 import type { StoreVerdicts } from "../../handler/step-batches.ts";
 import type { SavedProgress } from "../../jobs/about.ts";
-import type { EndedTokens, PodWrite } from "../../jobs/pods.ts";
+import type { EndedTokens, PodWrite } from "../../jobs/pods/types.ts";
 import type { ProgressReport, StepReport } from "../../jobs/results.ts";
 import type { AlertFindings } from "../alerts/context.ts";
 

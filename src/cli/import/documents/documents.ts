@@ -108,7 +108,7 @@ function itemsOf({ contents }: Document): readonly Node[] {
   return contents === null || (isScalar(contents) && contents.value === null) ? [] : [contents as Node];
 }
 
-/** Converts bigints back to numbers. Integers are parsed as bigints so that yaml-check.ts can detect lost precision. */
+/** Converts bigints back to numbers. Integers are parsed as bigints so that the check can detect lost precision. */
 function plainValue(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);
   if (Array.isArray(value)) return value.map(plainValue);

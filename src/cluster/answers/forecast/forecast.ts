@@ -4,9 +4,9 @@
 // - Paused jobs are excluded. Runs that an overlap policy will skip are still counted, because such skips can't be predicted.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
-import { isSeriesJob } from "../../../jobs/events.ts";
-import { seriesOf } from "../../../planner/series.ts";
-import { withDays } from "../../../planner/calendars.ts";
+import { isSeriesJob } from "../../../jobs/schedules/events.ts";
+import { seriesOf } from "../../../planner/schedules/series.ts";
+import { withDays } from "../../../planner/schedules/calendars.ts";
 import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import type { SharedSchedule } from "../../../definition/stored.ts";

@@ -15,7 +15,7 @@ import type { System } from "../../../system.ts";
 import { ForecastBuilder, type ComputedForecast } from "./forecast.ts";
 import type { Slices } from "../slices.ts";
 import type { SharedSchedule } from "../../../definition/stored.ts";
-import { withDays } from "../../../planner/calendars.ts";
+import { withDays } from "../../../planner/schedules/calendars.ts";
 import { scheduleOnce } from "../../../schedule/schedule.ts";
 
 type CacheEntry = { readonly forecast: ComputedForecast; readonly busy: BusyMinutes; readonly asOfMs: number; readonly untilMs: number };

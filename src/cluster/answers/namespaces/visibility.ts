@@ -6,7 +6,7 @@
 import { PawlError } from "../../../base/errors.ts";
 import type { JobSpec } from "../../../definition/spec.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
-import { mayHear } from "../../../jobs/alert-rights.ts";
+import { mayHear } from "../../../jobs/alerts/rights.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
 import type { CalendarView } from "../../../jobs/followups.ts";

@@ -2,10 +2,10 @@
 // in order of time. So a few matches are read and sorted, but for many it is cheaper to go through the rows until a page fills.
 
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
-import { segmentOf, termOf } from "../../../jobs/bodies.ts";
+import { segmentOf, termOf } from "../../../jobs/finished/bodies.ts";
 import type { Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
-import { rangeOf } from "../../../jobs/tables/segments.ts";
+import { rangeOf } from "../../../jobs/finished/segments.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { bodiesIncomplete } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";

@@ -6,7 +6,7 @@ import { settingsOf, type Definition, type Ended } from "../../../jobs/definitio
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
-import { findDeadLetter } from "../../../jobs/tables/deadletters.ts";
+import { findDeadLetter } from "../../../jobs/dead-letters/table.ts";
 import { liveState } from "../../../jobs/tables/livetable.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";

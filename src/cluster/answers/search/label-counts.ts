@@ -2,10 +2,10 @@
 // of places are cached until one of its jobs changes, or its segment loses bodies.
 
 import { Kept } from "../../../base/kept.ts";
-import { segmentOf, termOf } from "../../../jobs/bodies.ts";
+import { segmentOf, termOf } from "../../../jobs/finished/bodies.ts";
 import type { Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
-import type { EndedCounts } from "../../../jobs/tables/ended-counts.ts";
+import type { EndedCounts } from "../../../jobs/finished/counts.ts";
 import { storedEnded } from "../../../jobs/tables/endedrows.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { bodiesIncomplete } from "../../../jobs/views/bodies.ts";

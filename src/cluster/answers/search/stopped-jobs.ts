@@ -4,12 +4,12 @@ import { everything } from "../../../jobs/access.ts";
 import { ancestorsOf } from "../../../jobs/families/relatives.ts";
 import type { State } from "../../../jobs/state.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
-import { isAtLetters, stopsJobs, type OperationFields, type OperationRow } from "../../../jobs/tables/operations.ts";
+import { isAtLetters, stopsJobs, type OperationFields, type OperationRow } from "../../../jobs/operations/table.ts";
 import { operationWait } from "../../../definition/stop-waits.ts";
 import type { JobView } from "../../../jobs/views.ts";
 import { unlessMissing } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
-import type { Stops } from "../../../planner/withheld.ts";
+import type { Stops } from "../../../planner/lines/withheld.ts";
 import type { Records } from "./error-search.ts";
 import { JobSelector } from "./jobselector.ts";
 

@@ -2,15 +2,15 @@
 // so it reads every zone whose bounds allow a job that belongs on the page. The likeliest zones go first, which rules out the rest.
 
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
-import { untracedOf } from "../../../jobs/apply/applyleftovers.ts";
+import { untracedOf } from "../../../jobs/finished/apply-leftovers.ts";
 import { hasExactCounts } from "../../../migrations/recount.ts";
-import { termOf } from "../../../jobs/bodies.ts";
+import { termOf } from "../../../jobs/finished/bodies.ts";
 import { decodeRow } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
-import { type Segment, type PlaceZone } from "../../../jobs/tables/segments.ts";
-import { traceTerm } from "../../../jobs/traces.ts";
+import { type Segment, type PlaceZone } from "../../../jobs/finished/segments.ts";
+import { traceTerm } from "../../../jobs/erasures/traces.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
 import { invalidCursor } from "../cursor.ts";

@@ -4,7 +4,7 @@
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { placeKey, type CountPlace } from "../../../jobs/places.ts";
-import { decodeDeadLetter, findDeadLetter, type DeadLetterRow } from "../../../jobs/tables/deadletters.ts";
+import { decodeDeadLetter, findDeadLetter, type DeadLetterRow } from "../../../jobs/dead-letters/table.ts";
 import { SortedNumbers } from "../../../jobs/tables/sortednumbers.ts";
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
 import { limits } from "../../../limits.ts";

@@ -14,7 +14,7 @@ import { countingEnds } from "../../../definition/spec.ts";
 import { awaitsResume } from "../../../jobs/apply/admission.ts";
 import { countedAs } from "../../../jobs/counted.ts";
 import { endings } from "../../../jobs/history.ts";
-import { isStopped } from "../../../jobs/refresh.ts";
+import { isStopped } from "../../../jobs/schedules/refresh.ts";
 import { pauseOf, type ShardClass } from "../../../jobs/tables/classes.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";

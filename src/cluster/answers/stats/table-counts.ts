@@ -2,16 +2,16 @@
 // only the rows that changed or became due since the last one. Nothing is kept until the first query.
 
 import { wasWorkerStopping } from "../../../base/notstarted.ts";
-import { lastErrorOf } from "../../../jobs/apply/alert-messages.ts";
+import { lastErrorOf } from "../../../jobs/alerts/messages.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
-import { logOf } from "../../../jobs/steps.ts";
+import { logOf } from "../../../jobs/workflows/rules.ts";
 import type { ShardClass } from "../../../jobs/tables/classes.ts";
 import type { ColumnTable } from "../../../jobs/tables/columns.ts";
 import { placeKey, type CountPlace } from "../../../jobs/places.ts";
 import { isFailure, jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { sparseColumn } from "../../../base/sparse.ts";
-import { lastStep } from "../../../jobs/tables/steplogs.ts";
+import { lastStep } from "../../../jobs/workflows/step-logs.ts";
 import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";
 import type { System } from "../../../system.ts";
