@@ -1,5 +1,5 @@
 // Estimates the resources a workload needs, for `npm run capacity` and the table in docs/capacity.md.
-// (C1) Measurements are read from docs/benchmarks/, so the estimates update whenever a benchmark is recorded again.
+// (C1) Measurements are read from bench/records/, so the estimates update whenever a benchmark is recorded again.
 
 import { limits } from "../src/limits.ts";
 import { PAYLOAD_BYTES } from "./aged/plan.ts";
@@ -79,7 +79,7 @@ export function estimateNeeds(workload: Workload, records: Records = readRecord)
 function readerOf(records: Records): Read {
   return (bench, figure) => {
     const found = records(bench)?.figures.find((each) => nameOf(each) === figure);
-    if (found === undefined) throw new Error(`docs/benchmarks/${bench}.json has no figure "${figure}"`);
+    if (found === undefined) throw new Error(`bench/records/${bench}.json has no figure "${figure}"`);
     return found.value;
   };
 }
@@ -89,7 +89,7 @@ function agedSizes(records: Records): AgedSize[] {
   const bench = "aged";
   const read = readerOf(records);
   const sizes = records(bench)?.figures.flatMap(({ of, figure }) => (figure === "disk" && of !== undefined ? of : [])) ?? [];
-  if (sizes.length === 0) throw new Error(`docs/benchmarks/${bench}.json has no figure "disk"`);
+  if (sizes.length === 0) throw new Error(`bench/records/${bench}.json has no figure "disk"`);
   return sizes.map((size) => {
     const jobs = Number(size.replaceAll(/\D/g, ""));
     const jobBytes = read(bench, `${size}: disk per job, without the log`);

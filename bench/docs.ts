@@ -1,5 +1,5 @@
 // Owns: the pages in bench/measured/ and the summary in docs/benchmarks.md. Each is made of a template in bench/templates/ and the figures
-// that were kept in docs/benchmarks/.
+// that were kept in bench/records/.
 //   node bin/run.mjs bench:docs
 // (M1) In a text, a line {{figures <name>}} becomes the figures of that record, {{machine}} the machines used, {{benches}} the
 //      names of all, and {{comparison}} the table beside other schedulers. {{hardware}} lists the machines without their benchmarks.

@@ -1,4 +1,4 @@
-// Owns: what a run leaves in docs/benchmarks/<name>.json: the figures, and what they must be read with: machine, versions, commit, date,
+// Owns: what a run leaves in bench/records/<name>.json: the figures, and what they must be read with: machine, versions, commit, date,
 // load of the machine before and after, duration and sizes. bench/docs.ts makes docs/benchmarks.md of them.
 
 import { execFileSync } from "node:child_process";
@@ -97,7 +97,7 @@ export type ComparisonRecord = Omit<BenchRecord, "figures"> & {
 export type Run = Pick<BenchRecord, "bench" | "scale" | "options" | "loadBefore" | "stolen" | "seconds" | "figures">;
 
 export function fileOf(bench: string): string {
-  return join(root, "docs", "benchmarks", `${bench}.json`);
+  return join(root, "bench", "records", `${bench}.json`);
 }
 
 export type ComparisonRun = Omit<Run, "figures"> & Pick<ComparisonRecord, "own" | "sides" | "figures">;

@@ -27,6 +27,6 @@ function failoverMs(column: string): string {
 
 export function recorded(record: string, figure: string, row?: string): number {
   const found = readRecord(record)?.figures.find((each) => each.figure === figure && each.of === row);
-  assert.ok(found !== undefined, `docs/benchmarks/${record}.json has no figure "${figure}"${row === undefined ? "" : ` for "${row}"`}`);
+  assert.ok(found !== undefined, `bench/records/${record}.json has no figure "${figure}"${row === undefined ? "" : ` for "${row}"`}`);
   return found.value;
 }

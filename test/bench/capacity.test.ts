@@ -40,7 +40,7 @@ test("a load too large for one cluster is split over several", () => {
 });
 
 test("a missing benchmark result is named", () => {
-  assert.throws(() => estimateNeeds(idle, () => undefined), /docs\/benchmarks\/burst\.json has no figure "drained"/);
+  assert.throws(() => estimateNeeds(idle, () => undefined), /bench\/records\/burst\.json has no figure "drained"/);
 });
 
 test("an application's jobs are as late as in the fleet's benchmark at that rate", () => {

@@ -1,4 +1,4 @@
-// The record of a whole run, in docs/benchmarks/, and the table that bench/measured/faults.md shows of it.
+// The record of a whole run, in bench/records/, and the table that bench/measured/faults.md shows of it.
 
 import { readFileSync } from "node:fs";
 import { fileOf, type BenchRecord } from "../../../bench/record.ts";
