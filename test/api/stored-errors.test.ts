@@ -26,8 +26,9 @@ test("stored errors are reworded, and others are left alone", () => {
 });
 
 test("apply still stores the texts that are reworded", () => {
-  const folder = join(import.meta.dirname, "../../src/jobs/apply");
-  const source = [...readdirSync(folder), "../run-room.ts"].map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+  const folder = join(import.meta.dirname, "../../src/jobs");
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
+  const source = names.map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
   const templates = [...source.matchAll(/`([^`\n]+)`/g)].map(([, text = ""]) => text.replaceAll(/\$\{[^}]*\}/g, "1"));
   const texts = templates.flatMap((text) => [text, `depends_on: ${text}`, `schedule.calendar: ${text}`]);
   assert.deepEqual(

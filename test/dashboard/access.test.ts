@@ -100,7 +100,7 @@ test("the page URL, API query and command select the same records", () => {
 });
 
 test("every audited action has words", () => {
-  const files = ["planner/authorization", "planner/inputauthorization", "planner/managed", "api/cluster", "api/routes/cluster-key"];
+  const files = ["planner/access/authorization", "planner/access/inputs", "planner/managed", "api/cluster", "api/routes/cluster-key"];
   const source = files.map((file) => readFileSync(`src/${file}.ts`, "utf8")).join("");
   const actions = [
     ...(source.match(/(?<=")[a-z]+\.[a-z_]+(?=")/g) ?? assert.fail("no actions found")),

@@ -160,13 +160,16 @@ test("no other call of the library changes anything if it is given a dry run", a
       sendOutbox: [[{}]], group: null, jobs: null, queue: null, outbox: null, result: null, status: null, idOf: null,
       work: null, close: null,
     }],
-    [outbox, { enqueue: [[mail, undefined]], set: [[mail, undefined]], cancel: [[order, key]], signal: [[id, "topic", 1]] }],
+    [outbox, {
+      enqueue: [[mail, undefined]], set: [[mail, undefined]], cancel: [[order, key]], signal: [[id, "topic", 1]],
+      erase: [[{ label: "user=1" }]],
+    }],
     [queue, { set: [[], [{ concurrency: 1 }]], pause: [[], [{ reason: "r" }]], resume: [[]], status: null, jobs: null }],
     [group, { cancel: [[], [{}]], summarize: null, status: null }],
     [pawl.group(mail, "done"), { cancel: null, summarize: [[]], status: null }],
     [set, {
       cancel: [[], [{}]], wake: [[{ status: "sleeping" }]], redrive: [[{ steps: "resume" }]], setAside: [[], [{}]],
-      list: null, counts: null,
+      pause: [[], [{}]], resume: [[], [{}]], list: null, counts: null,
     }],
   ];
   const [before, limits] = [await shop.snapshot(), await queue.status()];

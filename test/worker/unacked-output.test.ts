@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { limits } from "../../src/limits.ts";
-import { UnackedOutputs } from "../../src/worker/remote/thread.ts";
+import { UnackedOutputs } from "../../src/worker/remote/unacked-output.ts";
 
 class FakeConnection {
   isOpen = true;
