@@ -17,7 +17,7 @@ const ZONES = ["Europe/Berlin", "America/New_York", "Asia/Kolkata", "Australia/S
 const RULES = ["FREQ=WEEKLY", "FREQ=WEEKLY;INTERVAL=2", "FREQ=DAILY;INTERVAL=7", "FREQ=WEEKLY;COUNT=300", "FREQ=WEEKLY;UNTIL=20400101"];
 
 const numbers = (last: number, step = 1, first = 1): string => range(0, last, (at) => first + at * step).join();
-const everyFiveMinutes = `BYHOUR=${numbers(24, 1, 0)};BYMINUTE=${numbers(12, 5, 0)}`;
+const quarterHours = `BYHOUR=${numbers(24, 1, 0)};BYMINUTE=0,15,30,45`;
 const twelveHours = `BYHOUR=${numbers(12)}`;
 /** The rarest and the densest rules that Pawl accepts. */
 const COSTLY_RULES = [
@@ -25,9 +25,9 @@ const COSTLY_RULES = [
   "FREQ=DAILY;INTERVAL=11;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO",
   "FREQ=HOURLY;INTERVAL=23;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO",
   "FREQ=HOURLY;COUNT=10000",
-  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes}`,
-  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${everyFiveMinutes};BYSETPOS=-1`,
-  `FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO;${everyFiveMinutes};BYSETPOS=5`,
+  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${quarterHours}`,
+  `FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${quarterHours};BYSETPOS=-1`,
+  `FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=MO;${quarterHours};BYSETPOS=5`,
   `FREQ=YEARLY;BYYEARDAY=${numbers(366)};${twelveHours}`,
   `FREQ=YEARLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;${twelveHours};BYSETPOS=${numbers(366)}`,
   `FREQ=YEARLY;BYWEEKNO=${numbers(53)};BYDAY=MO,TU,WE,TH,FR,SA,SU;${twelveHours};BYSETPOS=-366`,
@@ -48,6 +48,10 @@ function seriesWith(number: number, eventMs: number): EnqueueOptions & { readonl
 }
 
 export async function benchSeries(scale: Scale, { jobs = scale === "full" ? 1_000_000 : 100 }: BenchOptions): Promise<Figure[]> {
+  return [...(await costlyRules(scale)), ...(await manySeries(scale, jobs))];
+}
+
+async function manySeries(scale: Scale, jobs: number): Promise<Figure[]> {
   await using cleanup = new AsyncDisposableStack();
   const cluster = cleanup.adopt(await BenchCluster.start({ nodes: 1 }), (each) => each.stop());
   const node = cluster.nodes[0] as BenchNode;
@@ -61,7 +65,6 @@ export async function benchSeries(scale: Scale, { jobs = scale === "full" ? 1_00
     },
   });
   void pawl.work([remind], { concurrency: 1_000, signal: new AbortController().signal });
-  const costly = await costlyRules(cluster, node, scale);
   const memory = new MemoryWatch(cluster.nodes);
   const setAll = (from: number, to: number, eventMs: (number: number) => number): Promise<unknown> =>
     inBatches(to - from, 1_000, 4, (first, end) =>
@@ -91,12 +94,14 @@ export async function benchSeries(scale: Scale, { jobs = scale === "full" ? 1_00
     { figure: "lateness, longest", value: quantile(delays, 1), unit: "ms" },
     { figure: "reminders that ran twice", value: repeats, unit: "runs", aim: "<= 0" },
     { figure: "restart, until ready", value: readyMs, unit: "ms" },
-    ...costly,
   ]);
 }
 
 /** Each rule is set, recorded as missed for a year, and edited. The first round warms the code up, and the median of the others counts. */
-async function costlyRules(cluster: BenchCluster, node: BenchNode, scale: Scale): Promise<Figure[]> {
+async function costlyRules(scale: Scale): Promise<Figure[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const cluster = cleanup.adopt(await BenchCluster.start({ nodes: 1 }), (each) => each.stop());
+  const [node, memory] = [cluster.nodes[0] as BenchNode, new MemoryWatch(cluster.nodes)];
   const client = createClient({ servers: [node.api], token: cluster.token });
   const today = Temporal.Now.plainDateISO("UTC").toPlainDateTime("09:00");
   const exclusions = `EXDATE:${range(0, 1_000, (days) => written(today.add({ days }))).join()}`;
@@ -121,5 +126,6 @@ async function costlyRules(cluster: BenchCluster, node: BenchNode, scale: Scale)
   say(`longest turn by rule, in ms: ${medians.map((ms) => ms.toFixed(1)).join(", ")}`);
   return known([
     { figure: "longest turn of the core thread with the costliest rule", value: Math.max(...medians), unit: "ms", aim: "< 10" },
+    { figure: "own memory with those rules, highest", value: memory.stop().ownMib, unit: "MiB" },
   ]);
 }

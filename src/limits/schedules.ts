@@ -13,7 +13,7 @@ export const scheduleLimits = {
   /** How many dates a recurrence rule may exclude, and how many it may add. */
   rruleDatesMax: 1_000,
   rruleCountMax: 10_000,
-  rruleTimesPerDayMax: 288,
+  rruleTimesPerDayMax: 96,
   /** For a monthly or yearly rule, since each search expands a whole month or year. */
   longRruleTimesPerDayMax: 12,
   /** No rule has an occurrence after the year 2299, which bounds every search. */

@@ -20,7 +20,7 @@ import { zoneOf, zoneText } from "./zone.ts";
 const HOURLY_HORIZON_YEARS = 4;
 /** A rule that is searched more often than this is being walked through, so it is expanded many times at once. */
 const LONE_SEARCHES = 3;
-const EXPANDED_MAX = 288;
+const EXPANDED_MAX = 96;
 /** About what a compiled rule takes in memory, besides its dates. */
 const RULE_BYTES = 4_096;
 
@@ -79,8 +79,10 @@ function checkMatches(recurrence: Recurrence): void {
 /** DTSTART is the first occurrence, even if it doesn't match the rule. */
 function lastCounted(recurrence: Recurrence, count: number): number {
   const { startMs } = recurrence;
-  const later = ruleTimes(recurrence, limits.rruleEndMs).filter((atMs) => atMs > startMs);
-  return count === 1 ? startMs : (later[count - 2] ?? limits.rruleEndMs);
+  const rule = expander(recurrence);
+  const matching = rule.matches(floating(startMs)) ? count : count - 1;
+  const last = matching === 0 ? null : rule.with({ count: matching }).previous(floating(limits.rruleEndMs), true);
+  return last?.epochMilliseconds ?? startMs;
 }
 
 export function compileRrule({ lines, lastMs, timezone, gap, overlap }: RruleSpec): DueTimes {

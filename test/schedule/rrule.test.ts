@@ -92,7 +92,7 @@ test("whatever Pawl can't honor is refused by name", () => {
     "RSCALE=HEBREW;FREQ=YEARLY": /"RSCALE", which isn't supported/,
     "FREQ=MONTHLY;BYDAY=MO;BYSETPOS=6": /RRULE:FREQ=MONTHLY;BYDAY=MO;BYSETPOS=6 matches no time/,
     "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;COUNT=3": /BYMONTHDAY=30 matches no time/,
-    "FREQ=HOURLY;BYMINUTE=0,1,2,3,4,5,6,7,8,9,10,11,12": /over 288 times a day/,
+    "FREQ=HOURLY;BYMINUTE=0,1,2,3,4": /over 96 times a day/,
   };
   const cases: (readonly [string[], RegExp, string?])[] = [
     ...Object.entries(rules).map(([rule, message]): [string[], RegExp] => [[START, `RRULE:${rule}`], message]),
