@@ -15,8 +15,8 @@ export function randomRule(random: Random): { readonly start: string; readonly r
   const isYearly = frequency === "YEARLY";
   maybe(2, `INTERVAL=${pick(random, [2, 2, 3, 5, 7, 13])}`);
   const hasMonths = maybe(3, `BYMONTH=${some(() => 1 + random(12))}`);
-  // dateutil overlooks the days of December that belong to week -52 or -53 of the next year.
-  const hasWeeks = isYearly && maybe(5, `BYWEEKNO=${some(() => Math.max(-51, signed(53)()))}`);
+  // dateutil misnumbers weeks 52 and 53 at the turn of the year. It puts January 1, 2022 in week 53, which 2021 didn't have.
+  const hasWeeks = isYearly && maybe(5, `BYWEEKNO=${some(signed(51))}`);
   if (isYearly || frequency === "HOURLY") maybe(8, `BYYEARDAY=${some(signed(366))}`);
   if (frequency !== "WEEKLY") maybe(4, `BYMONTHDAY=${some(signed(31))}`);
   const isNumbered = (isYearly || frequency === "MONTHLY") && !hasWeeks && random(2) === 0;

@@ -113,3 +113,8 @@ test("whatever Pawl can't honor is refused by name", () => {
     assert.throws(() => times(rrule, timezone, 1), { name: "PawlError", field: "schedule.rrule", message }, rrule.join(" "));
   }
 });
+
+test("week 53 exists only in the years that have one", () => {
+  const rule = ["DTSTART:20210401T090000", "RRULE:FREQ=YEARLY;BYWEEKNO=53;BYDAY=SA"];
+  assert.deepEqual(times(rule, "UTC", 2), ["2021-04-01T09:00+00:00", "2027-01-02T09:00+00:00"]);
+});
