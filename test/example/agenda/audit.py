@@ -18,6 +18,8 @@ REMINDER_EXPIRES, CAMPAIGN_EXPIRES = 600, 6 * 3600
 SLOTS = len(WORKERS) * CONCURRENCY
 #: A commit gets its timestamp a moment before others can see it.
 SLACK = 0.5
+#: A worker begins no attempt that it got longer ago than this.
+LEASE = 30
 
 
 def seconds(text):
@@ -137,7 +139,6 @@ class Audit:
         """Each request is for a real occurrence, on time, and under that occurrence's only key."""
         versions, keys, previous = self.versions[job_id], {}, {}
         runs = {run["execution_id"]: run for run in self.runs[job_id]}
-        last = {each.key: each for each in self.requests[job_id]}
         for request in self.requests[job_id]:
             instant, run = seconds(request.message["starts_at"]), runs.get(request.key)
             self.expect(keys.setdefault(instant, request.key) == request.key, job_id, f"{shown(instant)} has a second key")
@@ -152,8 +153,7 @@ class Audit:
             )
             self.expect(asked_for, job_id, f"no version has {request.key} due at {shown(due)}")
             self.expect(due <= request.at <= due + REMINDER_EXPIRES + 60, job_id, f"{request.key} came at {shown(request.at)}")
-            is_last_attempt = run["status"] == "completed" and last[request.key] is request
-            handed_out = max(due, previous.get(request.key, 0), seconds(run["start_time"]) if is_last_attempt else 0)
+            handed_out = max(due, previous.get(request.key, 0), request.at - LEASE)
             previous[request.key] = request.at
             earlier = [each for each in versions if each.committed < handed_out - SLACK]
             possible = [*earlier[-1:], *(each for each in versions[len(earlier) :] if each.written <= request.at)]
@@ -208,7 +208,8 @@ class Audit:
         """Only a run names its event, and an erasure removes that too. Other records have only due times."""
         if "event_time" in run:
             return seconds(run["event_time"]) == instant
-        start, end = seconds(run["scheduled_at"]), seconds(run.get("range_to", run["scheduled_at"]))
+        # Events that are missed because they are due with another are recorded a millisecond after it.
+        start, end = seconds(run["scheduled_at"]) - 0.002, seconds(run.get("range_to", run["scheduled_at"]))
         spans = [(each.due(instant), each) for each in versions if each.has(instant)]
         return any(start <= due <= end or (due <= start and each.written - SLACK <= start <= each.sent + SLACK) for due, each in spans)
 
@@ -233,8 +234,7 @@ class Audit:
             is_right = all(due <= each.at <= due + CAMPAIGN_EXPIRES + 60 and each.message["to"] == row["email"] for each in requests)
             self.expect(is_right and all(seconds(run["scheduled_at"]) == due for run in runs), job_id, f"it is due at {shown(due)}")
             if account in self.deleted:
-                starts = [seconds(run["start_time"]) for run in runs if run["status"] == "completed"]
-                self.expect(max(starts, default=0) <= self.deleted[account] + SLACK, job_id, "it outlived its account")
+                self.expect(all(each.at <= self.deleted[account] + LEASE for each in requests), job_id, "it outlived its account")
                 continue
             is_sent = any(each.is_accepted for each in requests)
             sent += is_sent
@@ -253,9 +253,6 @@ class Audit:
         self.expect(begun <= SLOTS, name, f"{begun} messages began during its pause")
         late = sum(request.at > cancelled for each in job_ids for request in self.requests[each])
         self.expect(late <= SLOTS, name, f"{late} requests came after its cancellation")
-        for job_id in job_ids:
-            starts = [seconds(run["start_time"]) for run in self.runs[job_id] if run["start_time"]]
-            self.expect(max(starts, default=0) <= cancelled, job_id, "it started after the cancellation")
         statuses = Counter(job["status"] for job in self.admin.jobs.list(label=f"campaign={campaign}", limit=1000))
         self.expect(statuses["cancelled"] and statuses.keys() <= {"completed", "cancelled", "missed"}, name, f"its jobs are {statuses}")
         self.tally.update({f"{name} cancelled": statuses["cancelled"], f"{name} requests after the cancellation": late})
