@@ -29,7 +29,7 @@ export const scheduleLimits = {
   /** An earlier `as_of` counts as this long ago. */
   asOfMaxMs: 366 * 86_400_000,
   /** How many events of a series one record or one change takes on, which bounds the work of a turn. The next one goes on. */
-  eventsPerTurnMax: 256,
+  eventsPerTurnMax: 128,
   beforeMaxMs: 366 * 86_400_000,
   /** How many events may fit into a schedule's `before`. */
   eventsAheadMax: 1_000,

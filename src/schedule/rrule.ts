@@ -21,6 +21,8 @@ const HOURLY_HORIZON_YEARS = 4;
 /** A rule that is searched more often than this is being walked through, so it is expanded many times at once. */
 const LONE_SEARCHES = 3;
 const EXPANDED_MAX = 96;
+/** The planner goes over a turn's events more than once, so a walk keeps this many behind it. */
+const KEPT_MAX = limits.eventsPerTurnMax + EXPANDED_MAX;
 /** About what a compiled rule takes in memory, besides its dates. */
 const RULE_BYTES = 4_096;
 
@@ -134,8 +136,10 @@ class Occurrences implements LocalTimes {
     const firstMs = this.rule.next(floating(fromMs), true)?.epochMilliseconds ?? NEVER;
     const isWalked = ++this.searches > LONE_SEARCHES && firstMs !== NEVER;
     const later = isWalked ? this.rule.between(floating(firstMs), floating(firstMs + this.expandedMs)) : [];
-    this.times = [firstMs, ...later.map(({ epochMilliseconds }) => epochMilliseconds)];
-    this.fromMs = fromMs;
+    if (isWalked && later.length === 0) this.searches = 0;
+    const earlier = fromMs === (this.times.at(-1) ?? NEVER) + 1000 ? this.times.slice(-KEPT_MAX) : [];
+    this.fromMs = earlier.length === 0 ? fromMs : earlier.length === KEPT_MAX ? (earlier[0] as number) : this.fromMs;
+    this.times = [...earlier, firstMs, ...later.map(({ epochMilliseconds }) => epochMilliseconds)];
     return firstMs;
   }
 }
