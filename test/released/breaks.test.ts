@@ -16,7 +16,7 @@ function upgradeSteps(changelog: string): readonly string[] {
 }
 
 test("only rows of the unreleased upgrade steps count", () => {
-  const table = (row: string): string => `| If you | What changed | What to do |\n|---|---|---|\n| ${row} |\n\n`;
+  const table = (row: string): string => `| If you | What changed | What you gain | What to do |\n|---|---|---|---|\n| ${row} |\n\n`;
   const released = `## [0.7.0]\n\n### Upgrade steps\n\n${table("old")}`;
   const unreleased = `## [Unreleased]\n\n### Upgrade steps\n\n${table("new")}### Added\n\n${table("other")}`;
   assert.deepEqual([upgradeSteps(unreleased + released), upgradeSteps(released)], [["| new |"], []]);
