@@ -9,7 +9,7 @@ export const budgets = {
   simulator: 345,
   properties: 80,
   browser: 120,
-  manual: 120,
+  manual: 155,
   processes: 320,
   example: 225,
   released: 600,
