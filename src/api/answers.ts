@@ -396,6 +396,7 @@ export const nodes = Type.Array(
   Type.Object({
     node_id: text, kind: Type.Enum(["member", "worker"]), state: Type.Enum([...nodeStates]), session: count, slots: count, running: count,
     tags: Type.Array(text), types: orNull(Type.Array(text)), version: orNull(text), draining: halt,
+    unreachable: Type.Optional(Type.Literal(true, { description: "Present if it doesn't respond, but hasn't been declared down yet" })),
     withdrawn_types: Type.Optional(Type.Array(text, { description: "Job types that it can't run now, because their engine is down" })),
     pool: Type.Optional(Type.String({ description: "Kubernetes workers of one pool take over each other's pods" })),
     shell_user: Type.Optional(Type.String({ description: "The user that it runs commands as" })),

@@ -213,7 +213,7 @@ const noAmounts: ResourcesSpec = { cpuMilli: 0, memoryMib: 0 };
 
 export function presentNode(view: NodeView): Json {
   const { nodeId, kind = "member", state, session, slots, running, tags, types, version, halt, offer, reserved = noAmounts } = view;
-  const engine = { ...present("withdrawn_types", view.withdrawn), ...present("pool", view.pool) };
+  const engine = { ...present("withdrawn_types", view.withdrawn), ...present("pool", view.pool), ...present("unreachable", view.isUnreachable) };
   const told = { types: types ?? null, version: version ?? null, ...engine, ...present("shell_user", view.shellUser) };
   const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, draining: presentHalt(halt) };
   return { ...own, offered: offer === undefined ? null : presentAmounts(offer), reserved: presentAmounts(reserved) };

@@ -98,7 +98,7 @@ export function nodeTable(nodes: readonly Node[], paint: Paint): TableView {
   const tells = nodes.some(({ offered }) => offered);
   const tellsKind = nodes.some(({ kind }) => kind);
   const rows = nodes.map(({ node_id, state, slots, running, tags, draining, kind, version, ...node }) => [
-    plain(node_id), statusText(paint, draining && state === "up" ? "draining" : state),
+    plain(node_id), statusText(paint, node.unreachable ? "unreachable" : draining && state === "up" ? "draining" : state),
     plain(running), plain(slots), plain(tagsText(tags)),
     ...(tells ? (["cpu", "memory_mb"] as const).map((each) => reservedText(node, each)) : []),
     ...(tellsKind ? [kind, version, typesText(node)].map((each) => plain(each ?? "")) : []),

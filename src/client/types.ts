@@ -285,6 +285,8 @@ export type Live = {
   readonly dead_children?: number;
   readonly members: { readonly healthy: number; readonly all: number };
   readonly leader_id: string | null;
+  /** The maximum age of these figures. Null if the node hasn't caught up with a leader since it started. */
+  readonly staleness_ms?: number | null;
   readonly health?: Pick<ClusterHealth, "class" | "problems"> & { readonly problem_count: number };
   /** Nothing starts anywhere. */
   readonly paused: Halt | null;

@@ -3,11 +3,12 @@
 import { isAvoidedBy, unfitText, type UnfitNode } from "../jobs/views/unfit-nodes.ts";
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, JobView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
+import { totalSlots } from "../jobs/views/nodes.ts";
 import { queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
 import { nodesAwaited, unreachableBlocker } from "../jobs/views/unreachable.ts";
 import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
-import { liveStatsOf, startDelayP99Ms, totalSlots, type StatsSource } from "./figures/livestats.ts";
+import { liveStatsOf, startDelayP99Ms, type StatsSource } from "./figures/livestats.ts";
 import { within } from "./answers/namespaces/visibility.ts";
 import type { Caller } from "./answers/slices.ts";
 
@@ -84,12 +85,16 @@ export async function answerFor(
   }
   if (response.kind !== "nodes") return response;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
-  const { leaving = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
+  const { leaving = [], silent = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
   // Hide removed members. The state keeps their rows only because the history refers to them.
   const present = response.nodes.filter(({ nodeId, kind }) => kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
     const version = node.version ?? versionOf(node.nodeId);
-    return { ...node, version, state: node.state !== "down" && leaving.includes(node.nodeId) ? "leaving" : node.state };
+    if (node.state === "down") return { ...node, version };
+    if (leaving.includes(node.nodeId)) return { ...node, version, state: "leaving" };
+    // A linked member has told its version.
+    const isUnreachable = node.kind === "worker" ? silent.includes(node.nodeId) : version === undefined;
+    return { ...node, version, ...(isUnreachable && { isUnreachable }) };
   });
   return { kind: "nodes", nodes };
 }

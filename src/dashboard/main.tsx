@@ -9,7 +9,7 @@ import { badgesOf } from "./overview/headline.ts";
 import { count } from "../descriptions/humanize.ts";
 import { listenToKeys } from "./app/keyboard.ts";
 import { lazyPage } from "./app/lazy-page.tsx";
-import { live, lostSinceMs, startClock } from "./app/live-stats.ts";
+import { live, startClock } from "./app/live-stats.ts";
 import { Execution } from "./pages/execution.tsx";
 import { Executions } from "./pages/executions.tsx";
 import { Failures } from "./pages/failures.tsx";
@@ -25,7 +25,8 @@ import { CliLoginConsent } from "./access/cli-login-consent.tsx";
 import { openPalette } from "./app/command-palette.tsx";
 import { SignIn } from "./access/sign-in.tsx";
 import { State } from "./ui/status-badge.tsx";
-import { ConnectionBanner } from "./app/connection-banner.tsx";
+import { FreshnessBanner } from "./app/freshness-banner.tsx";
+import { staleness } from "./app/freshness.ts";
 import type { Permission } from "./access/permissions.ts";
 import { startRouter, currentRoute, to } from "./app/router.ts";
 import { invitation, isSessionLoaded, me, loginError, rights, startSession } from "./app/session.ts";
@@ -130,7 +131,7 @@ function NavBar() {
         <button type="button" class="plain zone" title="Switch the time zone (Alt+T)" onClick={cycleZone}>
           {zoneLabel.value}
         </button>
-        {lostSinceMs.value === undefined ? <State state="up" word="Live" /> : <State state="down" word="Not live" />}
+        <Liveness />
         <AccountMenu
           pages={pages.filter(({ isOfAccount, permission: need }) => {
             return isOfAccount === true && (need === undefined || rights.value.mayAnywhere(need));
@@ -139,6 +140,11 @@ function NavBar() {
       </div>
     </header>
   );
+}
+
+function Liveness() {
+  const stale = staleness.value;
+  return stale?.fault === undefined ? <State state="up" word={stale ? "Partly live" : "Live"} /> : <State state="down" word="Not live" />;
 }
 
 function NotFound() {
@@ -197,7 +203,7 @@ function App() {
       </button>
       <NavBar />
       <ClusterPause />
-      <ConnectionBanner />
+      <FreshnessBanner />
       <main id="main" tabIndex={-1} aria-labelledby="title">
         <CurrentPage key={[me.value.name, ...currentRoute.value.parts].join("/")} />
       </main>

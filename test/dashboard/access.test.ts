@@ -76,7 +76,7 @@ test("an audit record is described in words", () => {
       { action: "user.update", target: "carla", ...grants(["jobs:read@a"], ["jobs:write@a", "jobs:read@a"]) },
       "changed the grants of carla; now: may edit jobs in a and may view jobs in a; before: may view jobs in a",
     ],
-    [{ action: "user.update", target: "carla", ...grants(["viewer@a"], ["viewer@a"]) }, "changed how carla logs in"],
+    [{ action: "user.update", target: "carla", ...grants(["viewer@a"], ["viewer@a"]) }, "updated carla, whose grants stayed the same"],
     [{ action: "user.password", target: "carla", namespace: "a" }, "set a new password for carla"],
     [{ action: "secret.put", target: "stripe", namespace: "shop" }, "set the secret stripe in shop"],
     [{ action: "pause.set", change: { pause: [null, {}] } }, "paused the cluster"],

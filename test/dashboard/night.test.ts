@@ -163,7 +163,7 @@ async function restart(t: TestContext, { page, home }: Scene, dead: RealNode): P
   dead.start();
   // Stop cleanly to write a checkpoint. The restarted node then has no log to replay, and must count activity from its history.
   await home.kill("SIGTERM");
-  await page.sees(/Not live since \d\d:\d\d\. node-a isn't responding/);
+  await page.sees(/Not live since \d\d:\d\d:\d\d\. There is no connection to the node/);
   assert.equal(await page.count(".ribbon"), 0);
   home.start();
   await Promise.all([dead.ready(), home.ready()]);
@@ -194,7 +194,7 @@ async function unknownAndSignedOut({ page }: Scene): Promise<void> {
   await looksRight(page, "hatched");
   await page.tab.unrouteAll({ behavior: "wait" });
   await page.tab.context().clearCookies();
-  await page.sees(/Not live since \d\d:\d\d\. The session has ended/);
+  await page.sees(/Not live since \d\d:\d\d:\d\d\. The session has ended/);
   await looksRight(page, "ended");
 }
 

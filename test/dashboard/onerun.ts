@@ -20,7 +20,7 @@ export async function checkRunOverrides(page: Page, client: Client): Promise<voi
   await page.press("Skip next run");
   await page.sees(/Runs that will be skipped.*by admin: <img src=x>/);
   await page.press("Undo skip");
-  await page.sees(/differs will run as scheduled/);
+  await page.sees(/differs no longer skips that run/);
   assert.equal((await client.jobs.get("differs")).skips, undefined);
 
   await page.press("Run with");

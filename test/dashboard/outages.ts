@@ -60,12 +60,12 @@ export async function connection(t: TestContext, { page: { tab }, nodes, client 
   await page.sees(/changed it · revision 2/);
   const before = await positions(page);
   proxy.cut(true);
-  await page.sees(/No connection since \d\d:\d\d:\d\d\. This page may be out of date\. Open it on node-b, node-c/);
+  await page.sees(/Not live since \d\d:\d\d:\d\d\. There is no connection to the node\. Open this page on node-b, node-c/);
   assert.equal(await page.tab.getByRole("button", { name: "Run now" }).getAttribute("title"), "There is no connection to the node");
   assert.deepEqual(await positions(page), before);
   await client.jobs.pause("once");
   proxy.cut(false);
-  await page.sees(/^(?!.*No connection).*once .*It is paused/);
+  await page.sees(/^(?!.*Not live).*once .*It is paused/);
   await page.tab.close();
 }
 
@@ -89,14 +89,14 @@ export async function killedLeader({ page, nodes, client }: Cluster): Promise<vo
   await leader.kill("SIGKILL");
   await page.press("Run now");
   await page.sees(/Started a run of while-none-leads/);
-  assert.doesNotMatch(await page.text(), /no majority|No connection/i);
+  assert.doesNotMatch(await page.text(), /no majority|Not live/i);
   assert.equal(await countRuns(client, "while-none-leads"), 1);
 }
 
 export async function noMajority({ page, nodes }: Cluster): Promise<void> {
   const running = nodes.slice(1).filter((node) => node.process?.isRunning === true);
   await Promise.all(running.map((node) => node.kill("SIGKILL")));
-  await page.sees(/The cluster has had no majority since \d\d:\d\d:\d\d\. This page may be out of date, and you can't make changes/);
+  await page.sees(/Not live since \d\d:\d\d:\d\d\. The cluster has no majority, so you can't make changes/);
   await page.press("Jobs");
   await page.sees(/jobs\..*once/);
   await page.press("once");
@@ -120,7 +120,7 @@ export async function otherToken({ page, nodes }: Cluster): Promise<void> {
   await page.write("Description", "typed before");
   await node.kill("SIGKILL");
   writeFileSync(join(dirname(node.configFile), "admin.token"), OTHER_TOKEN);
-  await page.sees(/No connection since/);
+  await page.sees(/There is no connection to the node/);
   node.start();
   await page.sees(/You are logged out/);
   await page.write("Admin token", OTHER_TOKEN);

@@ -48,7 +48,7 @@ async function typing({ page, changes }: Scene): Promise<void> {
   await page.sees(/report is paused.*Resume|Resume.*report is paused/);
   assert.deepEqual([changes, new URL(page.tab.url()).pathname], [["/jobs/report/pause"], "/jobs/report"]);
   await page.press("Resume");
-  await page.sees(/was resumed and will run when it is due/);
+  await page.sees(/was resumed\./);
 
   await page.open("/settings");
   await page.tab.getByLabel("Use single-key shortcuts").uncheck();

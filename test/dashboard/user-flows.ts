@@ -91,7 +91,7 @@ export async function useJobActions(page: Page): Promise<void> {
   await page.press("Pause");
   await page.sees(/made-here is paused/);
   await page.press("Resume");
-  await page.sees(/was resumed and will run when it is due/);
+  await page.sees(/was resumed\./);
   await page.press("Run now");
   await page.sees(/Started a run of made-here/);
   await page.press("Delete");

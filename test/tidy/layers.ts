@@ -64,6 +64,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   dashboard: [
     "definition", "descriptions", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts", "base/clock-header.ts",
     "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts", "base/abilities.ts", "client/erasures.ts",
+    "client/stale-reads.ts",
   ],
   threads: top,
   node: top,

@@ -27,6 +27,8 @@ import { pawlCommand } from "../../base/values.ts";
 /** Reasons are truncated to keep frames small. The cluster route returns the full text. */
 const REASON_CHARS = 200;
 
+const STALENESS = "pawl-staleness-ms";
+
 const scope = "Counts cover the namespaces that the caller can see";
 
 export type StatsApi = {
@@ -73,7 +75,8 @@ export function insight(backend: Backend, system: System): StatsApi {
         const { fromMs, toMs } = spanOf(query, system.wallMs(), system.wallMs() + 24 * HOUR_MS);
         const found = await read(backend, origin, { kind: "forecast", fromMs, toMs, queue: query.queue }, "stale");
         const body = await writeForecast(found.answer.forecast, toMs, system);
-        return { body, contentType: "application/json; charset=utf-8", headers: found.headers };
+        const ageMs = Number(found.headers[STALENESS]) + Math.max(0, Math.round(system.wallMs() - found.answer.forecast.asOfMs));
+        return { body, contentType: "application/json; charset=utf-8", headers: { ...found.headers, [STALENESS]: String(ageMs) } };
       },
     }),
   ];
@@ -206,7 +209,8 @@ class StatsPoller {
   private look(): void {
     this.timer = this.system.after(limits.liveStepMs, () => this.look());
     read(this.backend, "itself", { kind: "cluster", namespaces: this.namespaces, withHeldBack: true, withHealth: true }, "stale").then(
-      ({ answer }) => this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster))}\n\n`),
+      ({ answer, headers }) =>
+        this.tell(`event: live\ndata: ${JSON.stringify(this.frame(answer.cluster, Number(headers[STALENESS])))}\n\n`),
       // On error, send an SSE comment instead of data, and stay connected. The dashboard then shows that its data is stale.
       (error: unknown) => this.tell(`: ${messageOf(error).replaceAll("\n", " ")}\n\n`),
     );
@@ -218,7 +222,7 @@ class StatsPoller {
     for (const reader of this.readers) if (reader.readableLength < limits.streamBufferMaxBytes / 2) reader.push(text);
   }
 
-  private frame(cluster: ClusterView): object {
+  private frame(cluster: ClusterView, stalenessMs: number): object {
     const { figures } = cluster;
     const atMs = this.system.wallMs();
     const { last } = this;
@@ -228,6 +232,7 @@ class StatsPoller {
       at: formatInstant(atMs),
       started_per_second: passedS > 0 ? Math.max(0, Math.round((10 * (figures.started - (last?.started ?? 0))) / passedS) / 10) : null,
       ...presentLive(cluster, this.namespaces),
+      staleness_ms: stalenessMs,
       last_erasure_id: this.backend.lastErasureId?.(),
     };
   }

@@ -23,7 +23,7 @@ import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import type { AlertView, DeadLetterQuery, DeadLetterView, Page } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Caller, Read, Slices } from "./slices.ts";
-import type { ColdPages } from "./stores.ts";
+import type { ColdPages, HistoryReader } from "./stores.ts";
 import { findSpec } from "./namespaces/visibility.ts";
 import { specMatcher } from "./search/jobmatch.ts";
 import type { ReadAhead } from "./search/read-ahead.ts";
@@ -292,14 +292,17 @@ export class FollowUps {
     return ended && Math.min(ended.keptUntilMs ?? Infinity, (Math.floor(ended.endedAtMs / DAY_MS) + 1 + this.retentionDays()) * DAY_MS);
   }
 
-  alerts(): AlertView[] {
+  alerts(history: HistoryReader): AlertView[] {
     const rows = [...this.state.alerts.rows];
-    return rows.map(([job, alert]) => this.showAlert(job, alert)).sort((a, b) => (a.jobId < b.jobId ? -1 : 1));
+    return rows.map(([job, alert]) => this.showAlert(job, alert, history)).sort((a, b) => (a.jobId < b.jobId ? -1 : 1));
   }
 
-  private showAlert(job: number, alert: AlertRow): AlertView {
-    const { events, more, toldAtMs, mutedUntilMs, dropped } = alert;
+  private showAlert(job: number, alert: AlertRow, history: HistoryReader): AlertView {
+    const { events, more, mutedUntilMs, dropped } = alert;
     const { state } = this;
+    // A test message leaves only its record.
+    const last = state.jobs.history(job) === 0 ? undefined : history.record(state.jobs.history(job));
+    const toldAtMs = last && endings[last.ending] === "completed" ? Math.max(alert.toldAtMs, last.scheduledAtMs) : alert.toldAtMs;
     const definition = definitionOf(state, job);
     const dueAtMs = state.jobs.dueAtMs[job] as number;
     return {

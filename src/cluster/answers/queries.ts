@@ -207,7 +207,7 @@ export class Queries {
       case "operations":
         return { kind: "operations", operations: await this.operationsBy(query) };
       case "alerts":
-        return { kind: "alerts", alerts: this.followUps.alerts() };
+        return { kind: "alerts", alerts: this.followUps.alerts(this.history) };
       case "backups":
         return { kind: "backups", status: backupStatus(this.state, this.system.wallMs()), predecessors: predecessorsOf(this.state) };
       case "managed_set":

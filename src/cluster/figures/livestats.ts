@@ -4,6 +4,7 @@ import { eventCode } from "../../jobs/tables/eventlog.ts";
 import { liveState } from "../../jobs/tables/livetable.ts";
 import { lane, type State } from "../../jobs/state.ts";
 import type { FiguresView } from "../../jobs/views.ts";
+import { totalSlots } from "../../jobs/views/nodes.ts";
 import { limits } from "../../limits.ts";
 import type { Assembled } from "../assemble.ts";
 
@@ -25,10 +26,6 @@ export function liveStatsOf({ replica, wheel }: StatsSource): FiguresView {
     started: events.counts[eventCode["execution.started"]] as number,
     lateMs: startDelayP99Ms(replica.state),
   };
-}
-
-export function totalSlots({ nodes }: State): number {
-  return nodes.rows.reduce((sum, { session, slots }) => sum + (session === 0 ? 0 : slots), 0);
 }
 
 /** Returns the p99 start delay over the last minute, optionally for the given namespace numbers only. */

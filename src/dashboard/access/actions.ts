@@ -3,7 +3,7 @@
 import { operand } from "../../base/values.ts";
 import type { Action, ActionResult } from "../actions/actions.ts";
 import { explainGrants } from "./grants.ts";
-import { change } from "../app/api.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { parseGrants } from "./permissions.ts";
 import type { AccessToken, Secret, User } from "../app/types.ts";
 
@@ -39,6 +39,10 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       command: (name, values) => ["pawl", "user", "set", operand(name), ...grantOptions(values?.["grants"] ?? grants.join(" "))],
       call: async (name, values = {}) => {
         const next = parseGrants(values["grants"] ?? "");
+        if (next.toSorted().join() === grants.toSorted().join()) return { text: `No changes to ${name}.` };
+        const { body: now } = await fetchApi<User>(userPath(name), { isDecisive: true });
+        if (now.grants.join() !== grants.join())
+          throw new Error("Someone changed these grants in the meantime. Close this dialog and review them.");
         await change(`Updating ${name}`, "PUT", userPath(name), { grants: next });
         return { text: `${name} ${explainGrants(next.join(" ")).replace(/^M/, "m")}.` };
       },

@@ -19,7 +19,7 @@ export function describeAction({ action, target = "", namespace, count = 1, unti
   if (action === "group.update")
     return `updated the group ${target}${after === undefined ? "" : `, whose members ${describeGrants(after)}`}`;
   if (/^(user|token)\.update$/.test(action)) {
-    if (before?.join() === after?.join()) return `changed how ${target} logs in`;
+    if (before?.join() === after?.join()) return `updated ${target}, whose grants stayed the same`;
     return `changed the grants of ${target}; now: ${describeGrants(after ?? [])}; before: ${describeGrants(before ?? [])}`;
   }
   if (action.startsWith("jobs.")) {

@@ -39,7 +39,8 @@ function editAction({ grants }: MappedGroup): Action {
     asks: [{ name: "grants", label: "Grants", value: grants.join(" "), hint: "submitter@reports", says: explainGrants, isNeeded: true }],
     about: "These grants replace the group's current ones, even for members who are already logged in.",
     command: (group, form) => mapCommand(group, form?.["grants"] ?? grants.join(" ")),
-    call: (group, form = {}) => mapGroup(group, form["grants"] ?? ""),
+    call: async (group, { grants: typed = "" } = {}) =>
+      parseGrants(typed).join() === grants.join() ? { text: `No changes to ${group}.` } : mapGroup(group, typed),
   };
 }
 
@@ -55,25 +56,23 @@ const unmapAction: Action = {
   },
 };
 
-/** `after` is called when a change may have affected users. */
-export function Groups({ after }: { readonly after: () => void }) {
+export function Groups() {
   const query = useQuery<MappedGroup[]>("/groups");
-  const refresh = (): void => [query.again, after].forEach((each) => each());
-  const add = <DialogButton label="Map a group">{(close) => <MapGroup after={refresh} close={close} />}</DialogButton>;
+  const add = <DialogButton label="Map a group">{(close) => <MapGroup close={close} />}</DialogButton>;
   return (
     <Section title="Groups" more={<div>{add}</div>} note="Users who log in with their company account get the grants of their groups">
       <QueryStatus asked={query} what="Groups" />
       {query.body?.length === 0 ? <Empty>No group is mapped, so nobody can log in with a company account yet.</Empty> : null}
-      {query.body === undefined || query.body.length === 0 ? null : <GroupTable groups={query.body} again={refresh} />}
+      {query.body === undefined || query.body.length === 0 ? null : <GroupTable groups={query.body} />}
     </Section>
   );
 }
 
-function GroupTable({ groups, again }: { readonly groups: readonly MappedGroup[]; readonly again: () => void }) {
+function GroupTable({ groups }: { readonly groups: readonly MappedGroup[] }) {
   return (
     <DataTable class="stack people" ascending="Group" names={["Group", "Permissions", "Seen"]} hasActions>
       {groups.map((row) => {
-        const shared = { ids: [row.group], after: again, look: "small", over: whyCannotGrant(rights.value, row.grants) };
+        const shared = { ids: [row.group], look: "small", over: whyCannotGrant(rights.value, row.grants) };
         return (
           <tr key={row.group}>
             <td class="name" title={row.group}>

@@ -12,8 +12,9 @@ import { ALL_NAMESPACES, whyCannotGrant } from "./permissions.ts";
 import { me, rights } from "../app/session.ts";
 import { Text } from "../editor/text-field.tsx";
 import { FormDialog } from "../ui/form-dialog.tsx";
+import { catchUp } from "../app/freshness.ts";
 
-export type CreateProps = { readonly after: () => void; readonly close: () => void };
+export type CreateProps = { readonly close: () => void };
 type TokenResponse = { readonly name: string; readonly token: string | null };
 
 /** Returns the first namespace where the user can grant access, or "" for all namespaces. */
@@ -112,7 +113,7 @@ type CreateFormProps = CreateProps & {
 };
 
 /** A dialog that creates something. If `why` is set, it is the reason that the form can't be submitted. */
-export function CreateForm({ add, after, why, children, ...dialog }: CreateFormProps) {
+export function CreateForm({ add, why, children, ...dialog }: CreateFormProps) {
   const [error, setError] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const isOpen = useRef(true);
@@ -123,7 +124,7 @@ export function CreateForm({ add, after, why, children, ...dialog }: CreateFormP
     try {
       notice.value = await add();
       if (isOpen.current) dialog.close();
-      after();
+      catchUp();
     } catch (failure) {
       if (!isOpen.current) notice.value = { text: `${dialog.title}: ${errorMessage(failure)}`, isBad: true };
       setError(errorMessage(failure));

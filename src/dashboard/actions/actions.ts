@@ -16,7 +16,7 @@ import type { WaitKind } from "../../definition/actions.ts";
 import { nameOf } from "../app/job-names.ts";
 import { BEGUN_KEYS, cancelText, keyText } from "../../descriptions/consequences.ts";
 import { cancelPermanently, isFinal, predictDeletion } from "./cancellation.ts";
-import { awaitedEvent } from "../format/wait-reason.ts";
+import { awaitedEvent, waitText } from "../format/wait-reason.ts";
 
 export type ActionResult = {
   readonly text: string;
@@ -84,8 +84,18 @@ export type Action = {
 
 export const jobPath = (id: string): string => `/jobs/${encodeURIComponent(id)}`;
 
-export function startedRun(jobId: string, executionId: string, text = `Started a run of ${nameOf(jobId)}.`): ActionResult {
-  return { text, link: { text: "View run", address: to(["executions", executionId]) }, started: { jobId, executionId } };
+/** A new run may have to wait, for example for a paused queue. So this asks the node, and uses `started` only if nothing holds it. */
+export async function startedRun(
+  jobId: string,
+  executionId: string,
+  started = `Started a run of ${nameOf(jobId)}.`,
+): Promise<ActionResult> {
+  const address = to(["executions", executionId]);
+  // The change was made, so a failed read must not turn it into an error.
+  const { body: run } = await fetchApi<Execution>(address).catch(() => ({ body: undefined }));
+  const isWaiting = run === undefined || (run.status === "queued" && run.waiting_for !== undefined);
+  const text = isWaiting ? `Queued a run of ${nameOf(jobId)}.${run?.waiting_for ? ` ${waitText(run.waiting_for)}.` : ""}` : started;
+  return { text, link: { text: "View run", address }, started: { jobId, executionId } };
 }
 
 /** With `only`, the server refuses if the run has moved on. So a stale "Retry now" can't end a sleep. */
@@ -106,7 +116,7 @@ function wakeAction(label: string, done: string, only?: WaitKind, about?: string
 /** Sleeps and delays are intended, so ending one asks first. */
 export const wakeActions = {
   retrying: {
-    ...wakeAction("Retry now", "retries now", "retrying"),
+    ...wakeAction("Retry now", "is due for its retry now", "retrying"),
     about: "This skips the rest of the backoff. A retry uses up an attempt, so fix the cause first.",
   },
   sleeping: wakeAction("Wake now", "was woken", "sleeping", "This skips the rest of the sleep. Steps that have succeeded don't run again."),
@@ -145,7 +155,7 @@ export const jobActions = {
     command: (id) => ["pawl", "job", "resume", operand(id)],
     call: async (id) => {
       const done = await change<ManagedResult>(`Resuming ${nameOf(id)}`, "POST", `${jobPath(id)}/resume`);
-      return { text: `${nameOf(id)} was resumed and will run when it is due.${managedText(done)}` };
+      return { text: `${nameOf(id)} was resumed.${managedText(done)}` };
     },
   },
   delete: {
@@ -186,7 +196,7 @@ export const executionActions = {
     permission: "executions:cancel",
     asks: [],
     about: CANCELLING,
-    predict: async ([id = ""]) => cancelText((await fetchApi<Execution>(to(["executions", id]))).body.cancel_effects),
+    predict: async ([id = ""]) => cancelText((await fetchApi<Execution>(to(["executions", id]), { isDecisive: true })).body.cancel_effects),
     command: (id) => ["pawl", "execution", "cancel", id],
     call: async (id) => {
       const { status } = await change<{ status: string }>(`Cancelling ${id}`, "POST", `/executions/${encodeURIComponent(id)}/cancel`);
@@ -378,7 +388,7 @@ export const nodeActions = {
     command: (id) => ["pawl", "node", "resume", operand(id)],
     call: async (id) => {
       await change(`Resuming ${id}`, "POST", `${nodePath(id)}/resume`);
-      return { text: `${id} is accepting runs again.` };
+      return { text: `${id} is no longer drained.` };
     },
   },
 } satisfies Record<string, Action>;

@@ -9,6 +9,7 @@ import { ActionButton } from "./buttons.tsx";
 import { BulkButton, BulkDialog } from "./bulk-dialog.tsx";
 import { EraseSelectedButton } from "../jobs/erase-dialog.tsx";
 import { nodeNowMs } from "../app/node-time.ts";
+import { catchUp } from "../app/freshness.ts";
 
 /** Up to this many jobs can be changed quickly with individual requests. */
 const INDIVIDUAL_MAX = 100;
@@ -19,11 +20,9 @@ type BulkProps = SelectionState & {
   readonly jobs: readonly ListedJob[];
   readonly isMore: boolean;
   readonly filters: Filters;
-  readonly again: () => void;
-  readonly begun: () => void;
 };
 
-export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: BulkProps) {
+export function BulkBar({ picked, jobs, isMore, filters, pick }: BulkProps) {
   // "All that match" is on while `whole` and `picked` are the same object. Toggling a job replaces `picked`, which turns the option off.
   const [whole, setWhole] = useState<ReadonlySet<string>>();
   const [request, ask] = useState<BulkRequest>();
@@ -36,15 +35,11 @@ export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: B
   };
   const after = (): void => {
     pick(new Set());
-    again();
+    catchUp();
   };
   const isAllMatching = select !== undefined && (picked === whole || (isAllShown && jobs.length > INDIVIDUAL_MAX));
   const isAll = isAllMatching || isAllShown || select === undefined;
   const chosen = jobs.filter(({ job_id: id }) => picked.has(id));
-  const afterStart = (): void => {
-    after();
-    begun();
-  };
   return (
     <>
       <div class="bulk" role="region" aria-label="Selected jobs">
@@ -70,7 +65,7 @@ export function BulkBar({ picked, jobs, isMore, filters, pick, again, begun }: B
           Clear
         </button>
       </div>
-      {request === undefined ? null : <BulkDialog {...request} close={() => ask(undefined)} after={afterStart} />}
+      {request === undefined ? null : <BulkDialog {...request} close={() => ask(undefined)} after={after} />}
     </>
   );
 }

@@ -2,13 +2,13 @@
 
 import { waitKinds } from "../../definition/actions.ts";
 import type { ListedJob } from "../app/types.ts";
-import { endsDeadLetter, repeatWarning } from "../../descriptions/consequences.ts";
+import { endsDeadLetter } from "../../descriptions/consequences.ts";
 import { managedWarning } from "../jobs/badges.ts";
 import { redriveMany, type SeenFailures } from "../runs/dead-letters.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
 import { redriveAction } from "./dead-letter-actions.ts";
 import { forDeletion, type BulkVerb, type Selection } from "./bulk-operations.ts";
-import { isOneOff, triggerAction, waitOf } from "./offered-actions.ts";
+import { addRun, isOneOff, triggerAction, waitOf } from "./offered-actions.ts";
 
 /** An operation that the server runs on every job that matches. */
 export type BulkRequest = { readonly what: BulkVerb; readonly action: Action; readonly select: Selection };
@@ -21,7 +21,6 @@ const WARNINGS: Readonly<Record<string, string>> = {
     "These jobs won't run again, and their queued and sleeping runs are cancelled. " +
     "Runs in progress can finish, but a workflow begins no further step.",
 };
-const addRuns: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
 
 function withWarning(action: Action, more = ""): Action {
   const warning = [WARNINGS[action.name], more].filter(Boolean).join(" ");
@@ -48,7 +47,7 @@ function rerunOf(jobs: readonly ListedJob[]): RowsAction {
 }
 
 const deleteFor = (jobs: readonly ListedJob[]): Action => ({ ...jobActions.delete, canBeFinal: jobs.some(isOneOff) });
-const triggerFor = (jobs: readonly ListedJob[]): Action => (jobs.every(isOneOff) ? addRuns : jobActions.trigger);
+const triggerFor = (jobs: readonly ListedJob[]): Action => (jobs.every(isOneOff) ? addRun : jobActions.trigger);
 
 /** Each action comes with those of the selected rows that offer it. */
 export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[] {
@@ -57,9 +56,7 @@ export function actionsForRows(rows: readonly ListedJob[]): readonly RowsAction[
     return { action: jobs.length > 1 ? withWarning(action, managedWarning(jobs)) : action, jobs };
   };
   const [first, ...others] = offering("trigger");
-  const repeated = rows.filter(({ trigger_repeats: repeats }) => repeats !== undefined).length;
-  const trigger =
-    first && others.length === 0 ? triggerAction(first) : withWarning(triggerFor(offering("trigger")), repeatWarning(repeated));
+  const trigger = first && others.length === 0 ? triggerAction(first) : withWarning(triggerFor(offering("trigger")));
   const all: readonly RowsAction[] = [
     ...waitKinds.map((kind) => ({ action: wakeActions[kind], jobs: rows.filter((job) => waitOf(job) === kind) })),
     // A run with an unknown outcome needs a look first, and a recurring job runs again by itself.

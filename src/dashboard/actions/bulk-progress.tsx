@@ -1,10 +1,10 @@
 // A panel above the job list that shows each bulk operation's progress and the jobs that it couldn't change. The operations themselves run
 // on the server.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { operationActions } from "./actions.ts";
-import { useQuery } from "../app/use-query.ts";
-import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
+import { useQuery, useRefreshOn } from "../app/use-query.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { operationKey, describeOperation, visibleOperations } from "./bulk-operations.ts";
 import { rights } from "../app/session.ts";
@@ -22,54 +22,28 @@ const HIDDEN = "pawl.hidden-operations";
 const HIDDEN_MAX = 256;
 const SHOWN_MAX = 2;
 
-export type OperationsState = {
-  readonly operations: readonly Operation[];
-  /** Call after the user starts or stops an operation, to show the change immediately. */
-  readonly begun: () => void;
-  readonly moved: () => void;
-  readonly hide: (operation: Operation) => void;
-};
-
-/** Tracks bulk operations. While the pointer is over the job list, rows stay in place unless the user does something. */
-export function useOperations(onEnd: () => void): OperationsState {
+/** Rows stay in place while `isStill` is true. */
+export function Operations({ isStill }: { readonly isStill: boolean }) {
   const [isFast, setFast] = useState(false);
   const [hidden, setHidden] = useState(() => (readStored(HIDDEN) ?? "").split(" "));
   const mayRead = rights.value.mayAnywhere("jobs:read");
-  const { body, again } = useQuery<Operation[]>(mayRead ? "/operations" : undefined, isFast ? RUNNING_POLL_MS : POLL_MS);
+  const { body } = useQuery<Operation[]>(mayRead ? "/operations" : undefined, isFast ? RUNNING_POLL_MS : POLL_MS);
   const isRunning = body?.some(({ status, dry_run: isDry }) => status === "running" && !isDry) ?? false;
   useEffect(() => setFast(isRunning), [isRunning]);
   const ended = body
     ?.filter(({ status, dry_run: isDry }) => status !== "running" && !isDry)
     .map(operationKey)
     .join();
-  const endedBefore = useRef(ended);
-  useEffect(() => {
-    if (endedBefore.current !== undefined && endedBefore.current !== ended) onEnd();
-    endedBefore.current = ended;
-  }, [ended]);
-  const { isStill, moved } = useFreeze();
-  const isOwn = useRef(false);
+  useRefreshOn(ended);
   const now = body && visibleOperations(body, nowMs.value, new Set(hidden));
-  const operations = useFrozenRows(now, isStill && !isOwn.current, operationKey) ?? [];
-  useEffect(() => {
-    isOwn.current = false;
-  }, [body, hidden]);
-  const begun = (): void => {
-    isOwn.current = true;
-    again();
-  };
+  const { rows: operations = [] } = useStableList(now, operationKey, { key: hidden.join(), isStill, lasts: () => true });
   const hide = (operation: Operation): void => {
-    isOwn.current = true;
     const names = [...hidden, operationKey(operation)].slice(-HIDDEN_MAX);
     writeStored(HIDDEN, names.join(" "));
     setHidden(names);
   };
-  return { operations, begun, moved, hide };
-}
-
-export function Operations({ operations, begun, hide }: OperationsState) {
   if (operations.length === 0) return null;
-  const row = (operation: Operation) => <Row key={operationKey(operation)} operation={operation} begun={begun} hide={hide} />;
+  const row = (operation: Operation) => <Row key={operationKey(operation)} operation={operation} hide={hide} />;
   const others = operations.slice(SHOWN_MAX);
   return (
     <section class="operations" aria-label="Bulk operations">
@@ -84,7 +58,7 @@ export function Operations({ operations, begun, hide }: OperationsState) {
   );
 }
 
-function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide"> & { readonly operation: Operation }) {
+function Row({ operation, hide }: { readonly operation: Operation; readonly hide: (operation: Operation) => void }) {
   const { operation_id: id, status, began_by: by, began_at: at, refusals, warnings = [], released_summaries: released } = operation;
   const { state, text, far, refused } = describeOperation(operation);
   return (
@@ -94,7 +68,7 @@ function Row({ operation, begun, hide }: Pick<OperationsState, "begun" | "hide">
         {far} · by {by} <Time at={at} worded />
       </span>
       {status === "running" ? (
-        <ActionButton action={operationActions.stop} ids={[id]} look="small" after={begun} />
+        <ActionButton action={operationActions.stop} ids={[id]} look="small" />
       ) : (
         <button type="button" class="small plain" onClick={() => hide(operation)}>
           Hide

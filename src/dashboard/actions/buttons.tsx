@@ -10,7 +10,7 @@ import { Command } from "../ui/copy-command.tsx";
 type ActionButtonProps = {
   readonly action: Action;
   readonly ids: readonly string[];
-  readonly after?: () => void;
+  readonly after?: (() => void) | undefined;
   readonly look?: string;
   readonly label?: string;
   /** Setting this disables the button. The text tells the user why. */

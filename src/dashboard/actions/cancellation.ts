@@ -25,7 +25,8 @@ export async function predictDeletion(
   const jobs = await fetchJobs(ids);
   const letters: Partial<DeadLetter>[] = [];
   for (const { job_id: id } of jobs.filter(endsDeadLetter)) {
-    const letter = seen?.get(id) ?? (await fetchApi<DeadLetter[]>(to(["dead-letters"], { prefix: id, limit: "1" }))).body[0];
+    const letter =
+      seen?.get(id) ?? (await fetchApi<DeadLetter[]>(to(["dead-letters"], { prefix: id, limit: "1" }), { isDecisive: true })).body[0];
     if (letter?.job_id === id) letters.push(letter);
   }
   return namedDeletionText(jobs, letters, final, timeText);

@@ -2,7 +2,7 @@
 
 import { operand } from "../../base/values.ts";
 import { change, fetchApi } from "../app/api.ts";
-import { nameOf, withNames } from "../app/job-names.ts";
+import { fetchJobs, nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
 import { asideText, bulkRedriveText, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
@@ -79,9 +79,12 @@ export function giveUpActions(seen: SeenFailures): readonly Action[] {
       predict: (ids) => predictDeletion(ids, true, ids.length > 1 ? seen : undefined),
       command: (id) => ["pawl", "job", "rm", operand(id), "--final"],
       call: async (id) => {
-        // Somebody may have resumed it while the dialog was open.
-        const [letter] = (await fetchApi<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`)).body;
+        // Somebody may have resumed or cancelled it while the dialog was open.
+        const [letter] = (await fetchApi<DeadLetter[]>(`/dead-letters?prefix=${encodeURIComponent(id)}&limit=1`, { isDecisive: true }))
+          .body;
         if (letter?.job_id === id && letter.execution_id === seen.get(id)?.execution_id) return cancelPermanently(id);
+        const [job] = await fetchJobs([id]);
+        if (job?.status === "cancelled") return { text: `${nameOf(id)} was already cancelled.` };
         throw new Error(`${nameOf(id)} was redriven or set aside in the meantime, so it wasn't cancelled`);
       },
     },

@@ -1,10 +1,9 @@
 // Turns the actions that the API offers for a job into buttons. The first one moves the run that the job has, if there is such an action.
-// Whatever would repeat finished work, or overlap a run, asks first.
 
 import type { WaitKind } from "../../definition/actions.ts";
 import type { DeadLetter, Execution, ListedJob, RecentRun } from "../app/types.ts";
 import { jobActions, wakeActions, type Action } from "./actions.ts";
-import { endsDeadLetter, repeatTexts } from "../../descriptions/consequences.ts";
+import { endsDeadLetter } from "../../descriptions/consequences.ts";
 import { deadLetterActions, giveUpActions, redriveChoices } from "./dead-letter-actions.ts";
 import { runWith } from "./trigger-skip.ts";
 
@@ -24,13 +23,12 @@ export function waitOf(job: OfferingJob): WaitKind | undefined {
   return (["retrying", "sleeping"] as const).find((kind) => details.includes(kind)) ?? (isOneOff(job) ? "scheduled" : undefined);
 }
 
+export const addRun: Action = { ...jobActions.trigger, label: "Add a run", title: "Add a run of" };
+
 /** Starts an extra run, with the inputs of an `earlier` one if they are given. */
 export function triggerAction(job: OfferingJob, earlier?: ListedJob["inputs"]): Action {
-  const repeats = job.trigger_repeats;
-  const withInputs = earlier && runWith(job, earlier);
-  if (repeats === undefined) return withInputs ?? jobActions.trigger;
-  const label = isOneOff(job) ? "Add a run" : jobActions.trigger.label;
-  return { ...(withInputs ?? { ...jobActions.trigger, label, title: "Add a run of", asks: [] }), about: repeatTexts[repeats] };
+  const isRepeat = isOneOff(job) && job.trigger_repeats !== undefined;
+  return (earlier && runWith(job, earlier)) ?? (isRepeat ? addRun : jobActions.trigger);
 }
 
 /** These name the failed run, so the server refuses them if the job has run since. A run can't resume once its payload has changed. */

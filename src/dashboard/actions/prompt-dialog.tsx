@@ -31,7 +31,7 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   // Put the target before a trailing "now" or "again", as in "Run 6 jobs again?"
   const question = `${(action.title ?? label).replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
   const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
-  const about = action.describe?.(ids, values) ?? action.about;
+  const about = action.describe?.(ids, values) ?? (asked.repeats || action.about);
   const prediction = usePrediction(asked, values);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
@@ -63,7 +63,9 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
         </p>
       )}
       {asked.ids.length > 1 ? <Targets ids={ids} /> : null}
-      {asked.paused === "unknown" ? <p>Pawl couldn't check for paused jobs. If you continue, a paused job runs too.</p> : null}
+      {asked.paused === "unknown" ? (
+        <p>Pawl couldn't check these jobs. If you continue, a job runs even if it is paused or already running.</p>
+      ) : null}
       <PausedQuestion paused={paused.size} total={asked.ids.length} isIncluded={withPaused} include={include} />
       {isTyped ? (
         <label class="field">

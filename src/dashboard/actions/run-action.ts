@@ -2,15 +2,14 @@
 
 import { computed, signal } from "@preact/signals";
 import type { Action, ActionResult } from "./actions.ts";
-import { askPages, errorMessage } from "../app/api.ts";
-import type { ListedJob } from "../app/types.ts";
-import { to } from "../app/url.ts";
+import { errorMessage } from "../app/api.ts";
 import { lostSinceMs, leaderStatus } from "../app/live-stats.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { ALL_NAMESPACES, missingPermission, type Spaces } from "../access/permissions.ts";
 import { me, rights } from "../app/session.ts";
 import { count } from "../../descriptions/humanize.ts";
-import { nameOf } from "../app/job-names.ts";
+import { fetchJobs, nameOf } from "../app/job-names.ts";
+import { repeatTexts, repeatWarning } from "../../descriptions/consequences.ts";
 
 const CONCURRENCY = 4;
 /** A repeat within this time is treated as a double click and ignored. */
@@ -18,7 +17,6 @@ const DOUBLE_CLICK_MS = 600;
 const SHOWN_ERRORS = 5;
 /** The actions that run a job even if it is paused. */
 const STARTS_RUN = ["trigger", "run-with", "redrive"];
-const IDS_PER_REQUEST = 50;
 
 export type PendingAction = {
   readonly action: Action;
@@ -26,7 +24,10 @@ export type PendingAction = {
   readonly after: () => void;
   /** The paused jobs that the action would run, or "unknown" if the node couldn't tell. */
   readonly paused?: readonly string[] | "unknown";
+  /** The work that an extra run would repeat or overlap, in words. */
+  readonly repeats?: string;
 };
+type Findings = Required<Pick<PendingAction, "paused" | "repeats">>;
 export type Notice = ActionResult;
 
 export const pendingAction = signal<PendingAction | undefined>(undefined);
@@ -44,7 +45,8 @@ export function disabledReason({ permission, isOfAll }: Pick<Action, "permission
   const denial = permission && missingPermission(rights.value, permission, isOfAll === true ? ALL_NAMESPACES : spaces);
   if (denial !== undefined) return denial;
   if (lostSinceMs.value !== undefined) return "There is no connection to the node";
-  if (leaderStatus.value?.leaderId === null) return "The cluster has no majority, so you can't make changes right now";
+  if (leaderStatus.value?.leaderId === null)
+    return `The cluster has no ${leaderStatus.value.hasMajority ? "leader" : "majority"}, so you can't make changes right now`;
   return undefined;
 }
 
@@ -57,36 +59,44 @@ export function start(action: Action, ids: readonly string[], after: () => void 
   const name = `${action.name} ${ids.join(" ")}`;
   if (name === last.name && Date.now() - last.atMs < DOUBLE_CLICK_MS) return;
   const atMs = Date.now();
-  const proceed = (paused: NonNullable<PendingAction["paused"]>): void => {
+  const proceed = ({ paused, repeats }: Findings): void => {
     progress.value = undefined;
+    const mustAsk = hasDialog || paused === "unknown" || paused.length > 0 || repeats !== "";
     // Dialogs need no double-click guard, because opening one twice does no harm.
-    if (hasDialog || paused === "unknown" || paused.length > 0) return void (pendingAction.value = { action, ids, after, paused });
+    if (mustAsk) return void (pendingAction.value = { action, ids, after, paused, repeats });
     last = { name, atMs };
     void run({ action, ids, after });
   };
-  if (!STARTS_RUN.includes(action.name)) return proceed([]);
+  if (!STARTS_RUN.includes(action.name)) return proceed({ paused: [], repeats: "" });
   progress.value = { done: 0, of: 1 };
-  pausedAmong(ids).then(proceed, () => proceed("unknown"));
+  void lookAt(action, ids).then(proceed);
 }
 
-/** Returns false, and updates the question, if a job was paused while the dialog was open. */
+/** Returns false, and updates the question, if a job was paused or has begun a run while the dialog was open. */
 export async function stillHolds(asked: PendingAction): Promise<boolean> {
   if (!STARTS_RUN.includes(asked.action.name) || asked.paused === "unknown") return true;
   const known = new Set(asked.paused);
-  const paused = await pausedAmong(asked.ids).catch(() => "unknown" as const);
+  const { paused, repeats } = await lookAt(asked.action, asked.ids);
   if (pendingAction.value !== asked) return false;
-  if (paused === "unknown" || paused.some((id) => !known.has(id))) pendingAction.value = { ...asked, paused };
-  return pendingAction.value === asked;
+  const hasNews = paused === "unknown" || paused.some((id) => !known.has(id)) || (repeats !== "" && repeats !== asked.repeats);
+  if (hasNews) pendingAction.value = { ...asked, paused, repeats };
+  return !hasNews;
 }
 
-/** Asks the node, because someone may have paused a job since the page loaded. */
-async function pausedAmong(ids: readonly string[]): Promise<readonly string[]> {
-  const paused: string[] = [];
-  for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
-    const path = to(["jobs"], { counted_as: "paused", job_ids: ids.slice(from, from + IDS_PER_REQUEST).join() });
-    paused.push(...(await askPages<ListedJob>(path, {})).body.map(({ job_id: id }) => id));
+/** Asks the node, because someone may have paused or started a job since the page loaded. */
+async function lookAt({ name }: Action, ids: readonly string[]): Promise<Findings> {
+  const isExtraRun = name !== "redrive";
+  try {
+    const jobs = await fetchJobs(ids, { isDecisive: true }, isExtraRun ? { actions: "true" } : { counted_as: "paused" });
+    const repeated = jobs.flatMap(({ trigger_repeats: repeats }) => repeats ?? []);
+    const busy = isExtraRun ? jobs.filter(({ running }) => running > 0).length : 0;
+    const overlap =
+      busy === 0 ? "" : `${ids.length === 1 ? "It has" : count(busy, "of them has", "of them have")} an unfinished run already.`;
+    const repeats = (ids.length === 1 && repeated[0] ? repeatTexts[repeated[0]] : repeatWarning(repeated.length)) || overlap;
+    return { paused: jobs.filter(({ paused }) => paused).map(({ job_id: id }) => id), repeats };
+  } catch {
+    return { paused: "unknown", repeats: "" };
   }
-  return paused;
 }
 
 /** Runs the action with the dialog's values. Returns an error message for the dialog to show, or undefined on success. */

@@ -81,7 +81,7 @@ export function undoSkip(at?: string): Action {
         "DELETE",
         `${jobPath(id)}/skip${at === undefined ? "" : `?at=${encodeURIComponent(at)}`}`,
       );
-      return { text: `${nameOf(id)} will run as scheduled.` };
+      return { text: `${nameOf(id)} no longer skips that run.` };
     },
   };
 }

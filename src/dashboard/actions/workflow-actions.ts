@@ -1,6 +1,6 @@
 // The actions on a workflow's run that waits for a signal or a child.
 
-import { change } from "../app/api.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
 import type { Action } from "./actions.ts";
@@ -14,10 +14,12 @@ export function needsNamedWake({ waits = [] }: Execution): boolean {
   return !kinds.has("retry") && (kinds.has("signal") || kinds.has("call"));
 }
 
+const topicsOf = ({ waits = [] }: Execution): readonly string[] => waits.flatMap(({ topics = [] }) => topics);
+
 /** They take the run's id. */
 export function waitActions(run: Execution): readonly Action[] {
   const { waits = [], detail } = run;
-  const awaited = waits.flatMap(({ topics = [] }) => topics);
+  const awaited = topicsOf(run);
   const timed = detail === "sleeping" && needsNamedWake(run) ? waits.find(({ kind }) => kind !== "call") : undefined;
   const actions = [...(awaited.length === 0 ? [] : [signalAction(awaited)]), ...(timed === undefined ? [] : [endWaitAction(timed.name)])];
   return actions.map((action) => ({ ...action, target: nameOf(run) }));
@@ -42,8 +44,13 @@ function signalAction(awaited: readonly string[]): Action {
       ...[id, topic || "TOPIC", ...(value.trim() ? [value] : [])].map(operand),
     ],
     call: async (id, { topic = only, value = "" } = {}) => {
-      await change(`Signalling ${id}`, "POST", to(["executions", id, "signal"]), { topic, value: valueOf(value) });
-      const doubt = signalText(topic, awaited);
+      const body = { topic, value: valueOf(value) };
+      // Somebody else may have answered while the dialog was open.
+      const now = topicsOf((await fetchApi<Execution>(to(["executions", id]), { isDecisive: true })).body);
+      if (now.length === 0 || (awaited.includes(topic) && !now.includes(topic)))
+        throw new Error(`The run no longer waits for ${awaited.join(" or ")}, so the signal wasn't sent.`);
+      await change(`Signalling ${id}`, "POST", to(["executions", id, "signal"]), body);
+      const doubt = signalText(topic, now);
       return { text: `The signal ${topic} was sent. ${doubt}`.trim(), isBad: doubt !== "" };
     },
   };

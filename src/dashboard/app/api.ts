@@ -1,10 +1,12 @@
 // Sends API requests to the node that served the page. The session cookie authenticates them.
 // (D1) A change with an unknown outcome is retried under the same Idempotency-Key for up to a few minutes. If the user then submits the
 //      change again, the key is reused, so the change is applied only once.
-// (D4) If the cluster has no majority, reads fall back to stale data, which is always shown with its age.
+// (D4) If the cluster has no majority, reads fall back to stale data and report its age. A read that decides a change never does.
 
 import { signal } from "@preact/signals";
+import { QueryClient } from "@tanstack/query-core";
 import { backoffMs } from "../../base/backoff.ts";
+import { stalePathOf } from "../../client/stale-reads.ts";
 import type { ProblemBody } from "./types.ts";
 import { noteNodeTime } from "./node-time.ts";
 
@@ -13,7 +15,7 @@ const RETRY_FOR_MS = 5 * 60_000;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 4_000;
 const SLOW_MS = 2_000;
-/** How many times to retry a change while there is no leader. Together, the retries take longer than an election. */
+/** How many times to retry a request while there is no leader. Together, the retries take longer than an election. */
 const ELECTION_RETRIES = 4;
 
 export class Problem extends Error {
@@ -25,7 +27,8 @@ export class Problem extends Error {
   readonly isUnknown: boolean;
 
   constructor(status: number, body: Partial<ProblemBody>) {
-    super(body.detail ?? body.title ?? `the node returned HTTP ${status}`);
+    // The API's advice to read stale data is for programs.
+    super(body.code === "no_quorum" ? "the cluster has no leader" : (body.detail ?? body.title ?? `the node returned HTTP ${status}`));
     this.status = status;
     this.code = body.code ?? "io";
     this.field = body.field;
@@ -39,36 +42,47 @@ export class Problem extends Error {
 export const signedOut = signal(false);
 /** A change that hasn't been confirmed yet. `isLost` means that we got no response and are retrying the request. */
 export const unconfirmedChange = signal<{ readonly what: string; readonly isLost: boolean } | undefined>(undefined);
-/** While the cluster has no majority, responses are stale. This is the time when their data was last current (D4). */
-export const asOfMs = signal<number | undefined>(undefined);
+/** While this is set, reads don't wait for a majority before they settle for stale data. */
+export const isLeaderless = signal(false);
+
+// The node may be reachable even when the browser thinks that it is offline. Polling takes the place of retries.
+export const queryClient = new QueryClient({ defaultOptions: { queries: { networkMode: "always", retry: false } } });
+queryClient.mount();
+
+/** Fetches everything on the page again, past every cache. Requests that are under way may predate the news, so they start over. */
+export async function refresh(): Promise<void> {
+  await queryClient.cancelQueries();
+  await queryClient.invalidateQueries();
+}
 
 export type FetchResult<T> = { readonly body: T; readonly next: string | undefined; readonly etag: string | undefined };
 
-type FetchOptions = {
+export type FetchOptions = {
   readonly method?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
+  /** Receives the age of the response's data. */
+  readonly onAge?: (ageMs: number) => void;
+  /** For a read that decides a change. It waits for an election, and fails rather than return stale data. */
+  readonly isDecisive?: true;
 };
 
-/** For background polling: accepts a cached response up to `maxAgeS` seconds old. */
-export function allowCached(maxAgeS: number): Pick<FetchOptions, "headers"> {
-  return { headers: { "cache-control": `max-age=${maxAgeS}` } };
+const PREFIX = "/api/v1";
+
+/** Returns the URL to read, which asks for stale data if `isStale` and the route would otherwise wait for a majority. */
+export function readUrl(path: string, isStale = isLeaderless.peek()): string {
+  return (isStale ? stalePathOf(PREFIX + path) : undefined) ?? PREFIX + path;
 }
 
-/** Routes that wait for a majority unless a stale read is requested. */
-const TAKES_STALE = /^\/(jobs|job-types|executions|counts|suggestions|nodes|queues|cluster|operations)\b(?!.*\/logs)/;
-
 export async function fetchApi<T>(path: string, options: FetchOptions = {}): Promise<FetchResult<T>> {
-  if ((options.method ?? "GET") !== "GET") return fetchOnce(path, options);
-  if (!TAKES_STALE.test(path)) return fetchOnce(path, options);
-  const stale = `${path}${path.includes("?") ? "&" : "?"}consistency=stale`;
-  if (asOfMs.value !== undefined) return fetchOnce(stale, options);
-  try {
-    return await fetchOnce(path, options);
-  } catch (error) {
-    if (error instanceof Problem && error.code === "no_quorum") return fetchOnce(stale, options);
-    throw error;
+  if ((options.method ?? "GET") !== "GET") return fetchOnce(PREFIX + path, options);
+  for (let retries = 0; ; retries++) {
+    try {
+      return await fetchOnce(readUrl(path, !options.isDecisive && (retries > 0 || isLeaderless.peek())), options);
+    } catch (error) {
+      if (!(error instanceof Problem) || error.code !== "no_quorum" || retries === (options.isDecisive ? ELECTION_RETRIES : 1)) throw error;
+    }
   }
 }
 
@@ -98,9 +112,10 @@ export async function askPages<T>(path: string | ((page: number) => string), pag
   return { body, next };
 }
 
-async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, signal: stop }: FetchOptions): Promise<FetchResult<T>> {
+async function fetchOnce<T>(url: string, options: FetchOptions): Promise<FetchResult<T>> {
+  const { method = "GET", body, headers = {}, signal: stop, onAge } = options;
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
-  const response = await fetch(`/api/v1${path}`, {
+  const response = await fetch(url, {
     method,
     headers: { accept: "application/json", ...(body === undefined ? {} : { "content-type": "application/json" }), ...headers },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
@@ -112,7 +127,7 @@ async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, 
     if (response.ok) throw error;
     return {};
   })) as T & Partial<ProblemBody>;
-  if (response.status === 401 && !path.startsWith("/auth/")) {
+  if (response.status === 401 && !url.startsWith(`${PREFIX}/auth/`)) {
     signedOut.value = true;
     throw new Problem(401, { ...parsed, detail: "you are logged out" });
   }
@@ -122,8 +137,7 @@ async function fetchOnce<T>(path: string, { method = "GET", body, headers = {}, 
   }
   if (!response.ok) throw new Problem(response.status, parsed);
   noteNodeTime(response.headers);
-  const age = response.headers.get("pawl-staleness-ms");
-  if (age !== null) asOfMs.value = Date.now() - Number(age);
+  onAge?.(Number(response.headers.get("pawl-staleness-ms")) + 1_000 * Number(response.headers.get("age")));
   const cursor = /[?&]cursor=([^&>]+)/.exec(response.headers.get("link") ?? "")?.[1];
   return { body: parsed, next: cursor && decodeURIComponent(cursor), etag: response.headers.get("etag") ?? undefined };
 }
@@ -139,7 +153,9 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 const TRANSIENT_CODES = new Set(["no_quorum", "not_leader", "unavailable", "timeout", "overloaded", "history_incomplete", "unauthorized"]);
 
-/** Sends a change, retrying until its outcome is known (D1). `what` is shown to the user in the meantime. */
+let changesUnderWay = 0;
+
+/** Sends a change, retrying until its outcome is known (D1), and then refreshes the page. `what` is shown to the user in the meantime. */
 export async function change<T>(
   what: string,
   method: string,
@@ -153,6 +169,7 @@ export async function change<T>(
   pendingKeys.set(name, key);
   const untilMs = Date.now() + RETRY_FOR_MS;
   const slow = setTimeout(() => (unconfirmedChange.value ??= { what, isLost: false }), SLOW_MS);
+  changesUnderWay++;
   try {
     for (let retries = 0; ; retries++) {
       try {
@@ -177,10 +194,12 @@ export async function change<T>(
   } finally {
     clearTimeout(slow);
     unconfirmedChange.value = undefined;
+    // A refusal, too, suggests that the page is out of date.
+    if (--changesUnderWay === 0) void refresh();
   }
 }
 
-/** Whether the request got no response at all. The connection banner reports these errors. */
+/** Whether the request got no response at all. */
 export function isNetworkError(error: unknown): boolean {
   return error instanceof TypeError || error instanceof SyntaxError || (error instanceof DOMException && error.name === "TimeoutError");
 }

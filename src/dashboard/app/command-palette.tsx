@@ -6,7 +6,6 @@ import { abortableAfter } from "./use-query.ts";
 import { errorMessage } from "./api.ts";
 import { SEARCH_MAX_CHARS, DEBOUNCE_MS } from "../jobs/search.ts";
 import { generalCommands, lookUp, matching, nodesAndQueues, type Destination, type Hit } from "./palette-search.ts";
-import { refreshCount } from "./live-stats.ts";
 import { navigate, to } from "./router.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
@@ -156,10 +155,6 @@ function Option({ hit, id, isChosen, open, choose }: OptionProps) {
   );
 }
 
-function refresh(): void {
-  refreshCount.value++;
-}
-
 /** A search result's action buttons. Each closes the palette, which would otherwise cover the action's dialog or notice. */
 function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close: () => void }) {
   const { name = "", id = name, namespace, actions = [] } = hit ?? {};
@@ -172,7 +167,7 @@ function Buttons({ hit, close }: { readonly hit: Hit | undefined; readonly close
         </span>
       )}
       {actions.map((action) => (
-        <ActionButton key={`${hit?.address} ${action.name}`} action={action} ids={[id]} spaces={namespace} after={refresh} look="small" />
+        <ActionButton key={`${hit?.address} ${action.name}`} action={action} ids={[id]} spaces={namespace} look="small" />
       ))}
       <button type="button" class="plain leave">
         Close

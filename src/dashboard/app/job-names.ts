@@ -2,9 +2,9 @@
 
 import { signal } from "@preact/signals";
 import { fullJobName, hookName, mayHaveName, splitChildId, withChildNames } from "../../definition/job-names.ts";
-import { askPages, Problem } from "./api.ts";
+import { askPages, Problem, type FetchOptions } from "./api.ts";
 import type { ListedJob } from "./types.ts";
-import { to } from "./url.ts";
+import { to, type Query } from "./url.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 
 type Typed = Pick<ListedJob, "job_id" | "job_type" | "ancestors">;
@@ -43,12 +43,16 @@ function remember(id: string, name: string): void {
   if (names.size > KEPT_MAX) names.delete(names.keys().next().value ?? "");
 }
 
-/** Fetches jobs with their ancestors, and with what deleting them would set off. */
-export async function fetchJobs(ids: readonly string[]): Promise<readonly ListedJob[]> {
+/** By default, this fetches jobs with their ancestors, and with what deleting them would set off. */
+export async function fetchJobs(
+  ids: readonly string[],
+  options: FetchOptions = { isDecisive: true },
+  query: Query = { actions: "true" },
+): Promise<readonly ListedJob[]> {
   const jobs: ListedJob[] = [];
   for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
-    const path = to(["jobs"], { job_ids: ids.slice(from, from + IDS_PER_REQUEST).join(), actions: "true" });
-    jobs.push(...(await askPages<ListedJob>(path, {})).body);
+    const path = to(["jobs"], { job_ids: ids.slice(from, from + IDS_PER_REQUEST).join(), ...query });
+    jobs.push(...(await askPages<ListedJob>(path, options)).body);
   }
   return jobs;
 }
@@ -61,7 +65,7 @@ function request(id: string): void {
 async function lookUp(ids: readonly string[]): Promise<void> {
   for (let from = 0; from < ids.length; from += IDS_PER_REQUEST) {
     try {
-      for (const job of await fetchJobs(ids.slice(from, from + IDS_PER_REQUEST))) remember(job.job_id, fullJobName(job));
+      for (const job of await fetchJobs(ids.slice(from, from + IDS_PER_REQUEST), {})) remember(job.job_id, fullJobName(job));
       arrivals.value++;
     } catch (error) {
       // After an outage, the next redraw asks again.

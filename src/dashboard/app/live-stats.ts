@@ -4,7 +4,7 @@
 
 import { signal } from "@preact/signals";
 import { backoffMs } from "../../base/backoff.ts";
-import { asOfMs, signedOut } from "./api.ts";
+import { isLeaderless, refresh, signedOut } from "./api.ts";
 import type { Cluster, Halt, Live } from "./types.ts";
 import { ELECTING, isMajority } from "../overview/health.ts";
 import { nodeNowMs } from "./node-time.ts";
@@ -16,7 +16,7 @@ const RETRY_MAX_MS = 5_000;
 /** An open connection that is silent for this long is considered dead and reopened. */
 const DEAD_MS = 8_000;
 /** A leaderless period shorter than this is a normal election, not worth a warning. */
-const ELECTION_MS = 6_000;
+export const ELECTION_MS = 6_000;
 /** If the user may not read the statistics stream, the page polls. It retries the stream after POLLS_PER_RETRY polls (L1). */
 const POLL_MS = 2_000;
 const POLLS_PER_RETRY = 30;
@@ -25,20 +25,18 @@ export { ELECTING };
 
 export const live = signal<Live | undefined>(undefined);
 export const areStatsForbidden = signal(false);
-type LeaderStatus = { readonly leaderId: string | null; readonly paused: Halt | null; readonly hasMajority: boolean };
+/** `asOfMs` is when the node's data was last known to be current. */
+type LeaderStatus = Readonly<{ leaderId: string | null; paused: Halt | null; hasMajority: boolean; asOfMs: number }>;
 /** The leader and pause state, or undefined until known. `leaderId` is null only if an election is taking too long. */
 export const leaderStatus = signal<LeaderStatus | undefined>(undefined);
 /** When the connection was lost, or undefined while connected. */
 export const lostSinceMs = signal<number | undefined>(undefined);
-/** Counts reconnections and erasures. Queries refetch whenever it changes. */
-export const refreshCount = signal(0);
 /** Whatever holds on to fetched data must drop it when this changes. */
 export const erasureCount = signal(0);
 export const nowMs = signal(Date.now());
 
 let heardMs = Date.now();
-let ledMs = 0;
-let firstHeardMs = 0;
+let openedMs = heardMs;
 let isWanted = false;
 let listening: AbortController | undefined;
 let attempt: { readonly stop: AbortController; readonly sinceMs: number } | undefined;
@@ -85,38 +83,35 @@ async function pollStatus(stop: AbortSignal): Promise<void> {
     if (response.status === 401 || response.status >= 500) return;
     const fallback = { leader_id: "", paused: null, members: [] };
     const { leader_id: leaderId, paused, members } = response.ok ? ((await response.json()) as Cluster) : fallback;
-    updateStatus(leaderId, paused, isMajority({ healthy: members.filter(({ healthy }) => healthy).length, all: members.length }));
+    const hasMajority = isMajority({ healthy: members.filter(({ healthy }) => healthy).length, all: members.length });
+    updateStatus(leaderId, paused, hasMajority, Number(response.headers.get("pawl-staleness-ms")));
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
 /** Called on every response from the node. */
-function updateStatus(leaderId: string | null, paused: Halt | null, hasMajority: boolean): void {
+function updateStatus(leaderId: string | null, paused: Halt | null, hasMajority: boolean, ageMs: number): void {
   heardMs = Date.now();
-  if (firstHeardMs === 0 || lostSinceMs.value !== undefined) firstHeardMs = heardMs;
-  if (lostSinceMs.value !== undefined) refreshCount.value++;
+  const isElection = hasMajority && ageMs < ELECTION_MS;
+  const hasChanged = lostSinceMs.value !== undefined || isLeaderless.value !== (leaderId === null);
   lostSinceMs.value = undefined;
-  if (leaderId !== null) {
-    ledMs = heardMs;
-    asOfMs.value = undefined;
-  }
-  // If the page was opened during an election, it has never seen a leader. Assume that the election began at the node's first response.
-  const isElection = heardMs - (hasMajority ? Math.max(ledMs, firstHeardMs) : ledMs) < ELECTION_MS;
-  leaderStatus.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority };
+  isLeaderless.value = leaderId === null;
+  leaderStatus.value = { leaderId: leaderId ?? (isElection ? ELECTING : null), paused, hasMajority, asOfMs: heardMs - ageMs };
+  if (hasChanged) void refresh();
 }
 
 export function heardAtMs(): number {
-  return lostSinceMs.value ?? heardMs;
+  return heardMs;
 }
 
 export function noteErasure(): void {
   erasureCount.value++;
-  refreshCount.value++;
+  void refresh();
 }
 
 function onFrame(frame: Live): void {
   if (live.value !== undefined && frame.last_erasure_id !== live.value.last_erasure_id) noteErasure();
-  updateStatus(frame.leader_id, frame.paused ?? null, isMajority(frame.members));
+  updateStatus(frame.leader_id, frame.paused ?? null, isMajority(frame.members), frame.staleness_ms ?? Infinity);
   live.value = { ...frame, leader_id: leaderStatus.value?.leaderId ?? null };
 }
 
@@ -129,7 +124,7 @@ export function resetLiveStats(): void {
 
 function open(): void {
   if (listening !== undefined || !isWanted || document.hidden) return;
-  heardMs = Date.now();
+  openedMs = Date.now();
   listening = new AbortController();
   void listen(listening.signal);
 }
@@ -142,7 +137,7 @@ function close(): void {
 function tick(): void {
   nowMs.value = nodeNowMs();
   if (listening === undefined) return;
-  if (Date.now() - heardMs > SILENT_MS) lostSinceMs.value ??= heardMs;
+  if (Date.now() - Math.max(heardMs, openedMs) > SILENT_MS) lostSinceMs.value ??= heardMs;
   // Close the stream on logout, since it can outlast the session.
   if (signedOut.value) attempt?.stop.abort();
   if (attempt !== undefined && Date.now() - Math.max(heardMs, attempt.sinceMs) > DEAD_MS) attempt.stop.abort();

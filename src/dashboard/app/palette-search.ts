@@ -2,10 +2,10 @@
 // of the list, so that items don't move under the pointer.
 
 import { cancelRun, clusterActions, nodeActions, queueActions, updateQueueAction, type Action } from "../actions/actions.ts";
-import { fetchApi, Problem } from "./api.ts";
-import { fetchJobPages, type JobResults } from "../jobs/search.ts";
+import { askPages, fetchApi, Problem } from "./api.ts";
+import { PAGES_MAX } from "../jobs/search.ts";
 import { isOpen, lastRun, type LastRun } from "../jobs/last-run.ts";
-import { leaderStatus, nowMs, refreshCount } from "./live-stats.ts";
+import { leaderStatus, nowMs } from "./live-stats.ts";
 import { skipRun } from "../actions/trigger-skip.ts";
 import { to } from "./router.ts";
 import type { Execution, ListedJob, Queue, WorkerNode } from "./types.ts";
@@ -57,7 +57,7 @@ const command = (name: string, run: () => void): Hit => ({ kind: "Action", name,
 function actionCommand(name: string, action: Action, id: string): Hit {
   return command(name, () => {
     const why = disabledReason(action);
-    if (why === undefined) start({ asks: [], ...action }, [id], () => refreshCount.value++);
+    if (why === undefined) start({ asks: [], ...action }, [id]);
     else notice.value = { text: `${name}: ${why}.` };
   });
 }
@@ -158,7 +158,7 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
   const weak = matches.filter((hit) => hit.kind === "Node" && rankOf(hit, text) > 1);
   let hits = [...first, ...matches.filter((hit) => !weak.includes(hit))];
   if (hits.length > 0) tell(hits, false);
-  const add = ({ jobs }: JobResults): void => {
+  const add = (jobs: readonly ListedJob[]): void => {
     const fresh = jobs
       .slice(0, JOBS_MAX)
       .map(jobHit)
@@ -167,12 +167,12 @@ export async function lookUp({ text, others, signal, tell }: Lookup): Promise<vo
     hits = [...new Set([...hits, ...keyed, ...weak, ...ranked(fresh, text)])];
     tell(hits, false);
   };
-  const query = new URLSearchParams({ match: text, limit: String(JOBS_MAX), recent: "1", actions: "true" });
-  const found = await fetchJobPages({ query, most: JOBS_MAX, signal, tell: add }).catch((error: unknown): JobResults => {
-    if (error instanceof Problem && error.status === 403) return { jobs: [], next: undefined };
+  const path = to(["jobs"], { match: text, limit: JOBS_MAX, recent: 1, actions: "true" });
+  const found = await askPages(path, { most: JOBS_MAX, pagesMax: PAGES_MAX, signal, onProgress: add }).catch((error: unknown) => {
+    if (error instanceof Problem && error.status === 403) return { body: [], next: undefined };
     throw error;
   });
-  add(found);
+  add(found.body);
   const all: Hit = { kind: "List", name: `All jobs that match "${text}"`, address: to(["jobs"], { q: text }) };
-  tell(found.jobs.length > 1 || found.next !== undefined ? [...hits, all] : hits, true);
+  tell(found.body.length > 1 || found.next !== undefined ? [...hits, all] : hits, true);
 }

@@ -63,7 +63,7 @@ async function refreshUser(): Promise<void> {
     const { body } = await fetchApi<Me>("/auth/me");
     if (JSON.stringify(body) !== JSON.stringify(me.value)) me.value = body;
   } catch (error) {
-    // Network errors are reported by the connection banner.
+    // Network errors are reported by the banner.
     if (error instanceof Problem && error.status === 401) signedOut.value = true;
   }
 }

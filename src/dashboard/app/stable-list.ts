@@ -1,91 +1,66 @@
-// Hooks that keep a list stable while it is being read. Visible rows update in place, and new rows appear on request.
+// Keeps a list stable while it is being read. Visible rows update in place, and the banner offers the rows that are held back.
 
-import type { RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { catchUpCount, useSource } from "./freshness.ts";
 import { erasureCount, nowMs } from "./live-stats.ts";
 import { nodeNowMs } from "./node-time.ts";
 
+/** `asOfMs` is when the rows last matched the data. */
+export type HeldRows<T> = { readonly key: string; readonly rows: readonly T[]; readonly asOfMs: number };
+
 export type StableList<T> = {
   readonly rows: readonly T[] | undefined;
-  /** The number of new rows not shown yet. */
-  readonly fresh: number;
   /** Ids of visible rows that are no longer in the data. */
   readonly gone: ReadonlySet<string>;
-  readonly show: () => void;
 };
 
-/** `key` identifies the query. The list resets when `key` changes. `before` has the rows of an earlier visit, to start with. */
+export type HoldOptions<T> = {
+  /** The list resets when this changes. */
+  readonly key?: string;
+  /** Whether rows stay in place. By default they do, unless there are none. */
+  readonly isStill?: boolean;
+  /** Whether a row is still true after it has dropped off the end of the list. */
+  readonly lasts?: (row: T) => boolean;
+  /** The rows of an earlier visit, to start with. */
+  readonly before?: HeldRows<T> | undefined;
+};
+
 export function useStableList<T>(
   items: readonly T[] | undefined,
-  key: string,
   idOf: (item: T) => string,
-  before?: readonly T[],
-): StableList<T> {
-  const [held, setHeld] = useState(items && before && { key, rows: before });
-  const isNew = items !== undefined && (held === undefined || held.key !== key || held.rows.length === 0);
-  useEffect(() => {
-    if (isNew) setHeld({ key, rows: items });
-  }, [isNew, key, items]);
+  { key = "", isStill, lasts, before }: HoldOptions<T> = {},
+): StableList<T> & { readonly held: HeldRows<T> | undefined } {
+  const held = useRef(before);
+  const catchUps = useRef(catchUpCount.value);
   const latest = new Map(items?.map((item) => [idOf(item), item]));
-  useAfterErasure(items, () => setHeld((was) => was && items && { ...was, rows: was.rows.flatMap((row) => latest.get(idOf(row)) ?? []) }));
-  const rows = isNew ? items : held?.key === key ? held.rows.map((row) => latest.get(idOf(row)) ?? row) : undefined;
-  const known = new Set(rows?.map(idOf));
-  const fresh = items?.filter((item) => !known.has(idOf(item))).length ?? 0;
-  const gone = new Set(items === undefined ? [] : [...known].filter((id) => !latest.has(id)));
-  return { rows, fresh, gone, show: () => items !== undefined && setHeld({ key, rows: items }) };
+  const isErased = useErasure(items);
+  const kept = held.current?.key === key && catchUps.current === catchUpCount.value ? held.current : undefined;
+  const isHeld = kept !== undefined && (items === undefined || (isStill ?? kept.rows.length > 0));
+  const rows = isHeld ? kept.rows.flatMap((row) => latest.get(idOf(row)) ?? (isErased ? [] : [row])) : items;
+  const shown = new Set(rows?.map(idOf));
+  const gone = new Set(items && rows?.filter((row) => !latest.has(idOf(row)) && !lasts?.(row)).map(idOf));
+  const newRows = [...latest.keys()].filter((id) => !shown.has(id)).length;
+  const asOfMs = newRows + gone.size > 0 ? kept?.asOfMs : undefined;
+  held.current = rows && { key, rows, asOfMs: asOfMs ?? Date.now() };
+  catchUps.current = catchUpCount.value;
+  useSource({ asOfMs, maxAgeMs: 0, newRows, goneRows: gone.size });
+  return { rows, gone, held: held.current };
 }
 
-/** Calls `drop` after an erasure, and again when the items next change. A row that has left them may be one that was erased. */
-function useAfterErasure(items: unknown, drop: () => void): void {
-  const count = erasureCount.value;
-  const seen = useRef({ count, isAwaited: false });
-  useEffect(() => {
-    const isAwaited = seen.current.count !== count;
-    if (isAwaited || seen.current.isAwaited) drop();
-    seen.current = { count, isAwaited };
-  }, [count, items]);
-}
-
-/**
- * Returns a function to call when the user makes a change. New rows in the next response are then shown immediately, instead of being held
- * back until the user asks for them.
- */
-export function useOwnChange({ show }: Pick<StableList<unknown>, "show">, items: unknown): () => void {
-  const isOwn = useRef(false);
-  useEffect(() => {
-    if (isOwn.current) show();
-    isOwn.current = false;
-  }, [items]);
-  return () => {
-    isOwn.current = true;
-  };
+/** True from an erasure until the items have changed. A row that leaves them in that time may be one that was erased. */
+function useErasure(items: unknown): boolean {
+  const seen = useRef({ count: erasureCount.value, items });
+  const isErased = seen.current.count !== erasureCount.value;
+  if (seen.current.items !== items) seen.current = { count: erasureCount.value, items };
+  return isErased;
 }
 
 const FREEZE_MS = 10_000;
 
-/** `isStill` is true while the pointer or focus is in `box`. Rows must not be added or removed during that time. */
-export function useFreeze(): { readonly isStill: boolean; readonly box: RefObject<HTMLDivElement | null>; readonly moved: () => void } {
-  const box = useRef<HTMLDivElement>(null);
-  const movedMs = useRef(0);
-  const focus = box.current?.contains(document.activeElement) === true ? document.activeElement : null;
-  const hasFocus = focus?.matches(":focus-visible") ?? false;
-  const moved = (): void => {
-    movedMs.current = nodeNowMs();
-  };
-  return { isStill: hasFocus || nowMs.value - movedMs.current < FREEZE_MS, box, moved };
-}
-
-/** Returns up-to-date rows, but keeps the same set and order while `isStill` is true. */
-export function useFrozenRows<T>(items: readonly T[] | undefined, isStill: boolean, idOf: (item: T) => string): readonly T[] | undefined {
-  const shown = useRef<readonly T[] | undefined>(undefined);
-  const [, redraw] = useState<object>();
-  useAfterErasure(items, () => {
-    shown.current = items;
-    redraw({});
-  });
-  if (items !== undefined) {
-    const latest = new Map(items.map((item) => [idOf(item), item]));
-    shown.current = isStill && shown.current !== undefined ? shown.current.map((row) => latest.get(idOf(row)) ?? row) : items;
-  }
-  return shown.current;
+/** `isStill` is true for a while after the user has pointed or typed in the element that has `handlers`. Rows must not move then. */
+export function useFreeze() {
+  const [untilMs, hold] = useState(0);
+  // Rounded, so that a moving pointer redraws the page only once a second.
+  const touch = (): void => hold(Math.floor(nodeNowMs() / 1_000) * 1_000 + FREEZE_MS);
+  return { isStill: nowMs.value < untilMs, handlers: { onPointerMove: touch, onPointerDown: touch, onKeyUp: touch } };
 }

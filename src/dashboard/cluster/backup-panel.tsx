@@ -9,7 +9,7 @@ import { rights } from "../app/session.ts";
 import { useQuery } from "../app/use-query.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
-import { JobLink, Section } from "../ui/page-layout.tsx";
+import { JobLink, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
@@ -24,8 +24,9 @@ const badges = {
 const [{ key: _, ...trigger }, { key: __, ...resume }] = [jobActions.trigger, jobActions.resume];
 
 export function BackupPanel() {
-  const { body, again } = useQuery<BackupSchedule>(rights.value.may("cluster:read", "*") ? "/cluster/backup/schedule" : undefined);
-  if (body === undefined) return null;
+  const query = useQuery<BackupSchedule>(rights.value.may("cluster:read", "*") ? "/cluster/backup/schedule" : undefined);
+  const { body } = query;
+  if (body === undefined) return query.error === undefined ? null : <QueryStatus asked={query} what="Backups" />;
   const { status, last_backup: last } = body;
   if (status === "off")
     return (
@@ -48,10 +49,7 @@ export function BackupPanel() {
   ];
   const action = status === "paused" ? { ...resume, label: "Resume backups" } : { ...trigger, label: "Back up now" };
   return (
-    <Section
-      title="Backups"
-      more={<ActionButton action={action} ids={[BACKUP_JOB]} spaces={SYSTEM_NAMESPACE} after={again} look="small" />}
-    >
+    <Section title="Backups" more={<ActionButton action={action} ids={[BACKUP_JOB]} spaces={SYSTEM_NAMESPACE} look="small" />}>
       {trouble === undefined ? null : <p class="why">{trouble}</p>}
       <FactList rows={rows} />
     </Section>

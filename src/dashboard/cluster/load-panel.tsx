@@ -5,13 +5,13 @@ import { loadSentences } from "../../descriptions/load.ts";
 import type { ClusterLoad } from "../../protocol/health.ts";
 import { Section } from "../ui/page-layout.tsx";
 
-export function LoadPanel({ load }: { readonly load: ClusterLoad | undefined }) {
-  if (load === undefined) return null;
-  const { limits, room } = loadSentences(load);
+export function LoadPanel({ load, hasLeader }: { readonly load: ClusterLoad | undefined; readonly hasLeader: boolean }) {
+  if (load === undefined && hasLeader) return null;
+  const { limits, room } = load ? loadSentences(load) : { limits: ["unknown until the cluster has a leader"], room: undefined };
   return (
     <Section title="Load">
       {limits.map((text, at) => (
-        <p key={at} class={load.bottlenecks.length === 0 ? "note" : "why calm"}>
+        <p key={at} class={load?.bottlenecks.length ? "why calm" : "note"}>
           {capitalize(text)
             .split("`")
             .map((part, place) => (place % 2 === 0 ? part : <code key={place}>{part}</code>))}

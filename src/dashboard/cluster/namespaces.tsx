@@ -72,7 +72,7 @@ export function Namespaces() {
             {hasSteps ? <td>{stepsText(space)}</td> : null}
             <td class="fit num">
               <span class="row-actions">
-                <ActionButton action={limitAction(space)} ids={[space.name]} after={query.again} look="small" />
+                <ActionButton action={limitAction(space)} ids={[space.name]} look="small" />
               </span>
             </td>
           </tr>

@@ -21,7 +21,7 @@ export function Problems({ health }: { readonly health: ClusterHealth | undefine
       {health?.notes
         .filter(({ code }) => !LEFT_OUT.has(code))
         .map(({ text, command }) => (
-          <p key={text} class="why">
+          <p key={text} class="why calm">
             Note: {text}. <code>{command}</code>
           </p>
         ))}

@@ -10,7 +10,7 @@ import { useQuery } from "../app/use-query.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { DataTable } from "../ui/data-table.tsx";
-import { Section } from "../ui/page-layout.tsx";
+import { QueryStatus, Section } from "../ui/page-layout.tsx";
 
 const SHOWN_MIN_BYTES = 2 ** 20;
 
@@ -29,8 +29,9 @@ const dropAction: Action = {
 };
 
 export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
-  const { body, again } = useQuery<SpaceUse>(rights.value.may("cluster:read", "*") ? "/cluster/space" : undefined);
-  if (body === undefined) return null;
+  const query = useQuery<SpaceUse>(rights.value.may("cluster:read", "*") ? "/cluster/space" : undefined);
+  const { body } = query;
+  if (body === undefined) return query.error === undefined ? null : <QueryStatus asked={query} what="Disk space" />;
   const [waitingBytes, deadBytes] = [body.waiting?.bytes ?? 0, body.dead_letters?.bytes ?? 0];
   const isMuch = waitingBytes + deadBytes >= SHOWN_MIN_BYTES;
   if (body.days.length === 0 && !isBehind && !isMuch) return null;
@@ -42,7 +43,7 @@ export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
           <Command text="pawl cluster expire --dry-run" />
         </>
       ) : null}
-      {body.days.length === 0 ? null : <Days days={body.days} again={again} />}
+      {body.days.length === 0 ? null : <Days days={body.days} />}
       {isMuch ? (
         <p class="note soft">
           Unfinished jobs take about {formatBytes(waitingBytes)}, and dead letters {formatBytes(deadBytes)}. To drop those too, first delete
@@ -54,7 +55,7 @@ export function SpacePanel({ isBehind }: { readonly isBehind: boolean }) {
   );
 }
 
-function Days({ days, again }: { readonly days: SpaceUse["days"]; readonly again: () => void }) {
+function Days({ days }: { readonly days: SpaceUse["days"] }) {
   let total = 0;
   return (
     <DataTable ascending="Day (UTC)" names={["Day (UTC)", "Jobs", "Size", "Total"]} numbers={["Jobs", "Size", "Total"]} hasActions>
@@ -65,7 +66,7 @@ function Days({ days, again }: { readonly days: SpaceUse["days"]; readonly again
           <td class="num">{formatBytes(bytes)}</td>
           <td class="num">{formatBytes((total += bytes))}</td>
           <td class="fit">
-            <ActionButton action={dropAction} ids={[day]} after={again} look="small" />
+            <ActionButton action={dropAction} ids={[day]} look="small" />
           </td>
         </tr>
       ))}

@@ -10,30 +10,18 @@ import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { NodeState } from "./node-status.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
 import { Slots } from "./slots.tsx";
+import { live } from "../app/live-stats.ts";
 
 const idOf = ({ node_id: id }: WorkerNode): string => id;
 
-export function Workers({ nodes, again }: { readonly nodes: readonly WorkerNode[]; readonly again: () => void }) {
-  const {
-    rows = [],
-    fresh,
-    gone,
-    show,
-  } = useStableList(
-    byName(
-      nodes.filter(({ kind }) => kind === "worker"),
-      idOf,
-    ),
-    "",
-    idOf,
-  );
+export function Workers({ nodes }: { readonly nodes: readonly WorkerNode[] }) {
+  const workers = nodes.filter(({ kind }) => kind === "worker");
+  const { rows = [], gone } = useStableList(byName(workers, idOf), idOf);
   if (rows.length === 0) return null;
   return (
     <Section title="Workers" note="They run jobs and store no data">
-      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
-      <Table nodes={rows} gone={gone} again={again} />
+      <Table nodes={rows} gone={gone} />
     </Section>
   );
 }
@@ -44,44 +32,41 @@ export function versionLabel(version: string | null): string {
 }
 
 export function capacity(nodes: readonly WorkerNode[]) {
-  const available = nodes.filter(({ state, draining }) => state === "up" && draining === null);
+  const available = nodes.filter(({ state, unreachable }) => state === "up" && !unreachable);
   const workers = available.filter(({ kind }) => kind === "worker").length;
   const members = count(available.length - workers, "member");
-  const busy = nodes.reduce((sum, { running }) => sum + running, 0);
-  const slots = available.reduce((sum, node) => sum + node.slots, 0);
   if (available.length === 0)
     return (
       <>
         <b class="failed">No node is accepting runs.</b> <span>Nothing can start until one does.</span>
       </>
     );
+  const now = live.value;
   const who =
     workers === 0 ? members : available.length === workers ? count(workers, "worker") : `${members} and ${count(workers, "worker")}`;
   return (
     <>
       {who} {available.length === 1 ? "is" : "are"} accepting runs.{" "}
-      <span>
-        {count(busy, "run")} in progress, {count(slots, "slot")} in total.
-      </span>
+      <span>{now && `${count(now.running, "run")} in progress, ${count(now.slots, "slot")} in total.`}</span>
     </>
   );
 }
 
-type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: ReadonlySet<string>; readonly again: () => void };
+type TableProps = { readonly nodes: readonly WorkerNode[]; readonly gone: ReadonlySet<string> };
 
-function Table({ nodes, gone, again }: TableProps) {
+function Table({ nodes, gone }: TableProps) {
   return (
     <DataTable class="stack" ascending="Worker" names={["State", "Worker", "Slots", "Tags", "Job types", "Version"]} hasActions>
       {nodes.map((node) => (
-        <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} again={again} />
+        <Row key={node.node_id} node={node} isGone={gone.has(node.node_id)} />
       ))}
     </DataTable>
   );
 }
 
-type RowProps = { readonly node: WorkerNode; readonly isGone: boolean; readonly again: () => void };
+type RowProps = { readonly node: WorkerNode; readonly isGone: boolean };
 
-function Row({ node, isGone, again }: RowProps) {
+function Row({ node, isGone }: RowProps) {
   const { node_id: id, slots, running, tags, types, version, draining } = node;
   const runs = types?.join(", ") ?? "";
   return (
@@ -109,7 +94,7 @@ function Row({ node, isGone, again }: RowProps) {
       <td class="fit soft later">{versionLabel(version)}</td>
       <td class="fit num">
         <span class="row-actions">
-          <ActionButton action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} after={again} look="small" />
+          <ActionButton action={draining === null ? nodeActions.drain : nodeActions.resume} ids={[id]} look="small" />
         </span>
       </td>
     </tr>

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
 import { fetchApi, isNetworkError } from "../app/api.ts";
 import { clock, date, isZone, moment, nextClockChange } from "../format/timestamps.ts";
-import { nowMs, refreshCount } from "../app/live-stats.ts";
+import { lostSinceMs, nowMs } from "../app/live-stats.ts";
 import type { FieldRefusal } from "./field-errors.ts";
 import { zoneName as chosen } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
@@ -69,11 +69,11 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
     return abortableAfter(DEBOUNCE_MS, (signal) => {
       fetchTimes(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
         (found) => setTimes({ key, ...found }),
-        // After a network error, keep showing the same times. The connection banner already reports the error.
+        // After a network error, keep showing the same times. The banner already reports the error.
         (error: unknown) => signal.aborted || isNetworkError(error) || setTimes({ key, ...errorResult(error) }),
       );
     });
-  }, [key, isPast, refreshCount.value]);
+  }, [key, isPast, lostSinceMs.value]);
   const [isAtField, setAtField] = useState(false);
   useEffect(() => {
     if (!hasWords) return undefined;

@@ -1,24 +1,23 @@
 // Says since when a job has been failing, names the change that came just before, and offers to roll it back.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { askPages } from "../app/api.ts";
+import { askPages, type FetchOptions } from "../app/api.ts";
 import type { DeadLetter, Execution, Job } from "../app/types.ts";
-import { useQuery } from "../app/use-query.ts";
+import { useLoader, useQuery } from "../app/use-query.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { Time } from "../ui/timestamp.tsx";
 import { Changes } from "./diff.tsx";
 import { isBad } from "./last-run.ts";
 import { jobPath, RollbackButton } from "./rollback.tsx";
-import { describeAuthor, describeFields, lastDecisiveRun, suspectChanges, timeOf, type Revision } from "./timeline-entries.ts";
+import { describeAuthor, describeFields, lastDecisiveRun, suspectChanges, timeOf } from "./timeline-entries.ts";
 import type { HistoryProps } from "./timeline.tsx";
 
 const PAGES_MAX = 5;
 
-async function findRun(job: Job, query: Readonly<Record<string, string>>): Promise<Execution | undefined> {
+async function findRun(job: Job, query: Readonly<Record<string, string>>, options: FetchOptions): Promise<Execution | undefined> {
   const params = new URLSearchParams({ ...query, limit: "20" });
   const isEnough = (runs: readonly Execution[]): boolean => lastDecisiveRun(runs) !== undefined;
-  const { body } = await askPages(`${jobPath(job)}/executions?${params.toString()}`, { pagesMax: PAGES_MAX, isEnough });
+  const { body } = await askPages(`${jobPath(job)}/executions?${params.toString()}`, { ...options, pagesMax: PAGES_MAX, isEnough });
   return lastDecisiveRun(body);
 }
 
@@ -45,14 +44,11 @@ export function FailingSince({ job, recent, revisions: { body }, rollBack }: His
   const newest = lastDecisiveRun(recent);
   const failed = newest?.status === "failed" ? newest : undefined;
   const { since, failures, isExact } = useStreak(job, recent);
-  const [[first, ...later], setSuspects] = useState<readonly Revision[]>([]);
-  useEffect(() => {
-    let isWanted = true;
-    const show = (found: readonly Revision[]): void => (isWanted ? setSuspects(found) : undefined);
-    if (failed === undefined || body === undefined || job.revision === 1) show([]);
-    else suspectChanges(body.revisions, failed, (query) => findRun(job, query)).then(show, () => show([]));
-    return () => void (isWanted = false);
-  }, [failed?.execution_id, body?.revision]);
+  const key = failed && body && job.revision > 1 ? `suspects ${failed.execution_id} ${body.revision}` : undefined;
+  const load = async (options: FetchOptions) => ({
+    body: failed ? await suspectChanges(body?.revisions ?? [], failed, (query) => findRun(job, query, options)) : [],
+  });
+  const [first, ...later] = useLoader(key, load, 0, true).body ?? [];
   if (failed === undefined || recent.length === 1) return null;
   const edits =
     body?.revisions.filter(({ revision, changes }) => changes.length > 0 && (revision ?? 0) > (first?.revision ?? Infinity)) ?? [];

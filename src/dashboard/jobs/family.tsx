@@ -34,7 +34,7 @@ export function Trail({ job: { job_type: type, belongs_to: parent, ancestors = [
 
 /** A child's row doesn't contain its parent's key, so the search itself can't find it. */
 export function FoundChildren({ job: { execution_id: id } }: { readonly job: ListedJob }) {
-  const { body: run } = useQuery<Execution>(id === null ? undefined : to(["executions", id]), 0);
+  const { body: run } = useQuery<Execution>(id === null ? undefined : to(["executions", id]));
   const children = (run ? stepRows(run) : []).flatMap(({ jobId, mark }) => (jobId && mark !== "hook" ? jobId : []));
   return children.length === 0 ? null : (
     <p class="about">

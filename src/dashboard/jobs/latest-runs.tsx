@@ -22,11 +22,12 @@ import { Time } from "../ui/timestamp.tsx";
 import { FailingSince } from "./failing-since.tsx";
 import { Rollback } from "./rollback.tsx";
 import { Timeline, type HistoryProps } from "./timeline.tsx";
+import { refresh } from "../app/api.ts";
 
-type PageProps = { readonly again: () => void; readonly children: ComponentChildren };
+type PageProps = { readonly children: ComponentChildren };
 
 /** `children` go between the run and the history. */
-export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "times" | "rollBack"> & PageProps): ComponentChildren {
+export function LatestRuns({ children, ...props }: Omit<HistoryProps, "times" | "rollBack"> & PageProps): ComponentChildren {
   const { job, history, recent } = props;
   const runs = job.copies === undefined ? recent : [];
   const [pinned, pin] = useState<string>();
@@ -43,7 +44,7 @@ export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "ti
   const query = useRun(id);
   const isDone = query.body !== undefined && !isOpen(query.body);
   // The rest of the page may not know yet that the run has ended.
-  useEffect(() => (isDone && (listed === undefined || isOpen(listed)) ? again() : undefined), [id, isDone]);
+  useEffect(() => (isDone && (listed === undefined || isOpen(listed)) ? void refresh() : undefined), [id, isDone]);
   const run = query.body ?? listed;
   const isOld = run !== undefined && latest !== undefined && latest.scheduled_at > run.scheduled_at;
   const newer = isOld && (
@@ -51,10 +52,6 @@ export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "ti
       A newer run {isOpen(latest) ? "is in progress" : isBad(latest) ? "went wrong" : "has finished"}
     </button>
   );
-  const close = (): void => {
-    rollBack(undefined);
-    again();
-  };
   return (
     <>
       {history.body === undefined ? <QueryStatus asked={history} what="Runs" /> : null}
@@ -63,7 +60,7 @@ export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "ti
           {run === undefined ? (
             <QueryStatus asked={query} what="This run" />
           ) : (
-            <Detail {...shared} run={run} newer={newer} again={again}>
+            <Detail {...shared} run={run} newer={newer}>
               <FailingSince {...shared} />
             </Detail>
           )}
@@ -71,7 +68,7 @@ export function LatestRuns({ again, children, ...props }: Omit<HistoryProps, "ti
       )}
       {children}
       <Timeline {...shared} above={run} />
-      {target === undefined ? null : <Rollback job={job} to={target} close={close} />}
+      {target === undefined ? null : <Rollback job={job} to={target} close={() => rollBack(undefined)} />}
     </>
   );
 }
@@ -84,7 +81,7 @@ function titleOf(run: Execution, isOld: boolean): string {
 
 type DetailProps = HistoryProps & PageProps & { readonly run: Execution; readonly newer: ComponentChildren };
 
-function Detail({ run, job, times, newer, again, children }: DetailProps): ComponentChildren {
+function Detail({ run, job, times, newer, children }: DetailProps): ComponentChildren {
   const { execution_id: id, attempt, retries, waiting_for: wait, next_attempt_at: next } = run;
   const ms = tookMs(run, nowMs.value);
   const took =
@@ -116,7 +113,7 @@ function Detail({ run, job, times, newer, again, children }: DetailProps): Compo
         {inputs.length === 0 ? null : <code>with {inputs.join(", ")}</code>}
         <span class="acts">
           {newer}
-          {isOpen(run) ? <ActionButton action={cancelRun(run, nowMs.value)} ids={[id ?? ""]} spaces={job.namespace} after={again} /> : null}
+          {isOpen(run) ? <ActionButton action={cancelRun(run, nowMs.value)} ids={[id ?? ""]} spaces={job.namespace} /> : null}
           <LinkToRun run={run} text="View run" />
         </span>
       </div>

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { nowMs } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
-import { useFreeze, useFrozenRows } from "../app/stable-list.ts";
+import { useFreeze, useStableList } from "../app/stable-list.ts";
 import type { Execution, Job } from "../app/types.ts";
 import type { QueryResult } from "../app/use-query.ts";
 import { count, duration } from "../../descriptions/humanize.ts";
@@ -44,8 +44,8 @@ export function Timeline({
   above,
 }: HistoryProps & { readonly above: Execution | undefined }): ComponentChildren {
   const [isExpanded, showAll] = useState(false);
-  const { isStill, box, moved } = useFreeze();
-  const runs = useFrozenRows(history.body, isStill, runId) ?? [];
+  const { isStill, handlers } = useFreeze();
+  const { rows: runs = [] } = useStableList(history.body, runId, { isStill, lasts: (run) => !isOpen(run) });
   const { revisions = [] } = result.body ?? {};
   const lines = timelineEntries(revisions, runs, LINES_UNFOLDED);
   const shown = isExpanded ? lines : lines.slice(0, LINES_SHOWN);
@@ -80,7 +80,7 @@ export function Timeline({
       }
     >
       <QueryStatus asked={result} what="Revisions" />
-      <div ref={box} onPointerMove={moved}>
+      <div {...handlers}>
         <DataTable class="stack story" names={["When", "What", "Details", "Node", "Took"]} numbers={["Took"]} descending="When">
           {rows}
         </DataTable>

@@ -17,10 +17,10 @@ import { MultilineField } from "../editor/multiline-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { triggerAction } from "../actions/offered-actions.ts";
 
-type JobProps = { readonly job: Job; readonly again: () => void };
+type JobProps = { readonly job: Job };
 type Schedule = NonNullable<Job["schedule"]>;
 
-export function OneRunButtons({ job, again }: JobProps) {
+export function OneRunButtons({ job }: JobProps) {
   const withInputs = job.inputs && triggerAction(job, {});
   // An event's time doesn't tell whether its run is the next one.
   const isNextSkipped = job.skips?.some(
@@ -28,7 +28,7 @@ export function OneRunButtons({ job, again }: JobProps) {
   );
   const hasNext = job.next_run !== null || (job.schedule?.after_end === true && job.running > 0);
   const canSkip = hasNext && !isNextSkipped && job.depends_on === undefined && job.alert === undefined;
-  const shared = { ids: [job.job_id], spaces: job.namespace, after: again };
+  const shared = { ids: [job.job_id], spaces: job.namespace };
   return (
     <>
       {withInputs === undefined ? null : <ActionButton action={withInputs} {...shared} />}
@@ -37,7 +37,7 @@ export function OneRunButtons({ job, again }: JobProps) {
   );
 }
 
-export function NextRuns({ job, again }: JobProps) {
+export function NextRuns({ job }: JobProps) {
   const [isChoosing, setChoosing] = useState(false);
   const { job_id: id, schedule, next_run: next } = job;
   if (schedule === null || job.status === "paused") return null;
@@ -51,7 +51,7 @@ export function NextRuns({ job, again }: JobProps) {
   const mark = (run: PlannedRun) => {
     const at = run.event_time ?? run.at;
     if (job.skips?.some((skip) => skip.at === at) === true) return <span class="skipped">will be skipped</span>;
-    return isChoosing && <ActionButton action={skipRun(at)} ids={[id]} spaces={job.namespace} after={again} look="small" />;
+    return isChoosing && <ActionButton action={skipRun(at)} ids={[id]} spaces={job.namespace} look="small" />;
   };
   const toggle = (
     <button type="button" class="link soft" onClick={() => setChoosing(!isChoosing)}>
@@ -73,7 +73,7 @@ function NextEvents({ job, mark }: Pick<JobProps, "job"> & Pick<Parameters<typeo
   return <RunTimes runs={result.body.occurrences} zone={job.schedule?.timezone ?? "UTC"} mark={mark} />;
 }
 
-export function SkippedRuns({ job, again }: JobProps) {
+export function SkippedRuns({ job }: JobProps) {
   if (job.skips === undefined) return null;
   return (
     <Section title={`${job.skips[0]?.is_event ? "Events" : "Runs"} that will be skipped`}>
@@ -82,7 +82,7 @@ export function SkippedRuns({ job, again }: JobProps) {
           <li key={at}>
             <Time at={at} seconds none="The next run" />
             <span class="soft">{`by ${by}${reason === "" ? "" : `: ${reason}`}`}</span>
-            <ActionButton action={undoSkip(at ?? undefined)} ids={[job.job_id]} spaces={job.namespace} after={again} look="small" />
+            <ActionButton action={undoSkip(at ?? undefined)} ids={[job.job_id]} spaces={job.namespace} look="small" />
           </li>
         ))}
       </ol>

@@ -1,8 +1,6 @@
 // The overview's activity chart. Past runs are on the left, upcoming runs are on the right, and runs in progress span the middle.
 
-import { useEffect, useState } from "preact/hooks";
-import { fetchApi } from "../app/api.ts";
-import { useQuery } from "../app/use-query.ts";
+import { useQuery, type QueryResult } from "../app/use-query.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { navigate, to } from "../app/router.ts";
 import { scaleOf, stepsOf, medianDurationMs, type Scale, type SpanName, type Step } from "../ui/time-scale.ts";
@@ -14,12 +12,13 @@ import { Time } from "../ui/timestamp.tsx";
 import { nameOf } from "../app/job-names.ts";
 
 const SPANS: readonly SpanName[] = ["1h", "8h", "24h", "7d"];
+export const FORECAST_POLL_MS = 15_000;
 
 type ChartData = {
   readonly scale: Scale;
   readonly chosen: SpanName;
   readonly steps: readonly Step[];
-  readonly forecast: Forecast | undefined;
+  readonly forecast: QueryResult<Forecast>;
   /** There is no data before this time. Undefined until the node has responded. */
   readonly since: string | undefined;
 };
@@ -28,12 +27,12 @@ export function useActivityChart(defaultSpan: SpanName): ChartData {
   const chosen = spanName(defaultSpan);
   const scale = scaleOf(chosen, nowMs.value);
   const from = new Date(scale.fromMs).toISOString();
-  const { body: activity, error } = useQuery<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
-  const { body: forecast } = useQuery<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, 15_000, true);
+  const { body: activity } = useQuery<Activity>(`/activity?from=${from}&step_minutes=${scale.stepMs / 60_000}`, 5_000, true);
+  const forecast = useQuery<Forecast>(`/forecast?to=${new Date(scale.toMs).toISOString()}`, FORECAST_POLL_MS, true);
   // Take the start time from the response, not from the chart's scale. When the user picks a longer span, the scale changes at once, but
   // the data covers the old span until the next response arrives.
   const since = activity && (activity.from > activity.counted_since ? activity.from : activity.counted_since);
-  return { scale, chosen, steps: stepsOf(scale, activity, forecast), forecast, since: error === undefined ? since : undefined };
+  return { scale, chosen, steps: stepsOf(scale, activity, forecast.body), forecast, since };
 }
 
 /** If `opens` is true, clicking a bar lists its runs. */
@@ -109,6 +108,8 @@ function summarize(steps: readonly Step[]): string {
 }
 
 const LANES = 4;
+const COMPLETED = { status: "completed", limit: 10 };
+const USUAL_POLL_MS = 60_000;
 
 function Lanes({ running, scale }: { readonly running: readonly Execution[]; readonly scale: Scale }) {
   const longest = running.toSorted((a, b) => startMs(a) - startMs(b)).slice(0, LANES);
@@ -129,7 +130,7 @@ function Lanes({ running, scale }: { readonly running: readonly Execution[]; rea
 }
 
 function Lane({ run, scale }: { readonly run: Execution; readonly scale: Scale }) {
-  const usualMs = useTypicalMs(run.job_id);
+  const usualMs = medianDurationMs(useQuery<Execution[]>(to(["jobs", run.job_id, "executions"], COMPLETED), USUAL_POLL_MS).body ?? []);
   const now = positionOn(scale, nowMs.value);
   const from = positionOn(scale, startMs(run));
   const end = usualMs === undefined ? now : positionOn(scale, startMs(run) + usualMs);
@@ -152,20 +153,4 @@ function Lane({ run, scale }: { readonly run: Execution; readonly scale: Scale }
 
 function startMs({ start_time: start, scheduled_at: due }: Execution): number {
   return Date.parse(start ?? due);
-}
-
-const RUNS = 10;
-
-/** Returns a job's typical run time, or undefined while loading or if no run has completed. */
-function useTypicalMs(jobId: string): number | undefined {
-  const [ms, setMs] = useState<number>();
-  useEffect(() => {
-    const stop = new AbortController();
-    fetchApi<Execution[]>(`/jobs/${encodeURIComponent(jobId)}/executions?status=completed&limit=${RUNS}`, { signal: stop.signal }).then(
-      ({ body }) => setMs(medianDurationMs(body)),
-      () => undefined,
-    );
-    return () => stop.abort();
-  }, [jobId]);
-  return ms;
 }

@@ -1,7 +1,8 @@
 // Lists the runs in one bar of the activity chart, failures first. The URL's `at` parameter selects the bar.
 
-import { useEffect, useState } from "preact/hooks";
-import { errorMessage } from "../app/api.ts";
+import type { FetchOptions } from "../app/api.ts";
+import { useStableList } from "../app/stable-list.ts";
+import { useLoader } from "../app/use-query.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
 import { clock } from "../format/timestamps.ts";
 import { endedMs } from "./night-totals.ts";
@@ -10,12 +11,13 @@ import type { Scale, Step } from "../ui/time-scale.ts";
 import { zone } from "../app/preferences.ts";
 import type { Execution } from "../app/types.ts";
 import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
-import { RunTable } from "../runs/run-table.tsx";
+import { RunTable, runId } from "../runs/run-table.tsx";
 import { Time } from "../ui/timestamp.tsx";
 
 const STATUSES = ["failed", "unknown", "missed", "running", "cancelled", "completed"];
 const SHOWN_MAX = 20;
 const READ_MAX = 300;
+const POLL_MS = 30_000;
 
 export function barUrl(atMs?: number): string {
   return to([], { ...Object.fromEntries(currentRoute.value.query), at: atMs === undefined ? undefined : iso(atMs) });
@@ -31,30 +33,20 @@ export function openBarMs({ stepMs }: Scale): number {
   return Math.floor(Date.parse(currentRoute.value.query.get("at") ?? "") / stepMs) * stepMs;
 }
 
-type RunsResult = { readonly body?: readonly Execution[]; readonly isWhole?: boolean; readonly error?: string };
-
-async function fetchRuns(fromMs: number, toMs: number, signal: AbortSignal): Promise<RunsResult> {
-  const found = await Promise.all(STATUSES.map((status) => runsAround(status, { fromMs, toMs }, { most: READ_MAX, maxAgeS: 0, signal })));
+async function fetchRuns(fromMs: number, toMs: number, options: FetchOptions) {
+  const found = await Promise.all(STATUSES.map((status) => runsAround(status, { fromMs, toMs }, READ_MAX, options)));
   const isIn = (atMs: number): boolean => atMs >= fromMs && atMs < toMs;
   const isInBar = (run: Execution): boolean => isIn(Date.parse(run.start_time ?? "")) || (run.status !== "completed" && isIn(endedMs(run)));
-  const body = found.flatMap(({ runs }) => runs).filter(isInBar);
-  return { body: body.slice(0, SHOWN_MAX), isWhole: body.length <= SHOWN_MAX && found.every(({ isWhole }) => isWhole) };
+  const runs = found.flatMap((each) => each.runs).filter(isInBar);
+  return { body: { runs: runs.slice(0, SHOWN_MAX), isWhole: runs.length <= SHOWN_MAX && found.every(({ isWhole }) => isWhole) } };
 }
 
 export function BarDetails({ scale, steps }: { readonly scale: Scale; readonly steps: readonly Step[] }) {
   const fromMs = openBarMs(scale);
   const toMs = fromMs + scale.stepMs;
-  const [{ body, isWhole, error }, setResult] = useState<RunsResult>({});
-  useEffect(() => {
-    const stop = new AbortController();
-    setResult({});
-    if (fromMs > 0)
-      fetchRuns(fromMs, toMs, stop.signal).then(
-        setResult,
-        (why: unknown) => stop.signal.aborted || setResult({ error: errorMessage(why) }),
-      );
-    return () => stop.abort();
-  }, [fromMs || 0, scale.stepMs]);
+  const key = fromMs > 0 ? `bar ${fromMs} ${toMs}` : undefined;
+  const query = useLoader(key, (options) => fetchRuns(fromMs, toMs, options), POLL_MS);
+  const held = useStableList(query.body?.runs, runId, { key: String(key) });
   if (!(fromMs > 0)) return null;
   const bars = barsOf(steps, scale);
   const link = (words: string, atMs: number | undefined) => (atMs === undefined ? null : <a href={barUrl(atMs)}>{words}</a>);
@@ -79,10 +71,10 @@ export function BarDetails({ scale, steps }: { readonly scale: Scale; readonly s
   return (
     <Section title="Runs in this bar" id="behind" more={more}>
       <p class="soft">{note}</p>
-      <QueryStatus asked={{ body, error, status: undefined }} what="Runs" />
-      {body?.length === 0 ? <Empty>No runs found in this period.</Empty> : null}
-      {body?.length ? <RunTable held={{ rows: body, fresh: 0, gone: new Set(), show: () => undefined }} by="State" /> : null}
-      {isWhole === false ? (
+      <QueryStatus asked={query} what="Runs" />
+      {held.rows?.length === 0 ? <Empty>No runs found in this period.</Empty> : null}
+      {held.rows?.length ? <RunTable held={held} by="State" /> : null}
+      {query.body?.isWhole === false ? (
         <p class="more">
           There are more. <a href={to(["executions"], { from: iso(fromMs), to: iso(toMs) })}>View all runs due in this period</a>
         </p>

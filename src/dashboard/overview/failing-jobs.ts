@@ -1,6 +1,8 @@
 // Finds the jobs that need attention: their last run failed or has an unknown outcome, and nobody has dealt with that run.
 
-import { fetchApi, askPages, allowCached } from "../app/api.ts";
+import { fetchApi, askPages, type FetchOptions } from "../app/api.ts";
+import { live } from "../app/live-stats.ts";
+import { useLoader, type QueryResult } from "../app/use-query.ts";
 import { failureStreak, isBad } from "../jobs/last-run.ts";
 import { badgesOf } from "./headline.ts";
 import type { DeadLetter, ListedJob, Live, RecentRun } from "../app/types.ts";
@@ -8,6 +10,7 @@ import { failurePlace } from "../runs/dead-letters.ts";
 
 /** If more than this many jobs are failing, they are grouped by error instead of being listed one by one. */
 export const JOBS_MAX = 10;
+export const FAILING_POLL_MS = 10_000;
 const PAGES_MAX = 20;
 const RUNS = 24;
 
@@ -17,19 +20,22 @@ export function failureCount(now: Live | undefined): number {
 
 export type FailingJob = ListedJob & { readonly letter?: DeadLetter | undefined };
 
-/** Returns up to JOBS_MAX jobs, newest failure first. Cached responses may be up to `maxAgeS` seconds old. */
-export async function findUnhandled(signal: AbortSignal, maxAgeS: number): Promise<readonly FailingJob[]> {
-  const options = { signal, ...allowCached(maxAgeS) };
-  const { body: letters } = await fetchApi<DeadLetter[]>(`/dead-letters?child=false&limit=${JOBS_MAX}`, options);
-  if (letters.length === 0) return [];
-  const order = letters.toSorted((a, b) => Date.parse(b.ended_at) - Date.parse(a.ended_at)).map(({ job_id: id }) => id);
-  const jobs = await fetchPages(`/jobs?job_ids=${encodeURIComponent(order.join(","))}&recent=${RUNS}`, order.length, options);
-  const found = jobs.map((job) => ({ ...job, letter: letters.find(({ job_id: id }) => id === job.job_id) }));
-  return found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id));
+/** Returns up to JOBS_MAX jobs, newest failure first. They are fetched again as soon as the headline's count changes. */
+export function useFailing(): QueryResult<readonly FailingJob[]> {
+  return useLoader(`failing ${failureCount(live.value)}`, findUnhandled, FAILING_POLL_MS, true);
 }
 
-export async function fetchPages(path: string, most: number, options: Parameters<typeof fetchApi>[1]): Promise<ListedJob[]> {
-  return (await askPages<ListedJob>(path, { ...options, most, pagesMax: PAGES_MAX })).body;
+async function findUnhandled(options: FetchOptions): Promise<{ readonly body: readonly FailingJob[] }> {
+  const { body: letters } = await fetchApi<DeadLetter[]>(`/dead-letters?child=false&limit=${JOBS_MAX}`, options);
+  const order = letters.toSorted((a, b) => Date.parse(b.ended_at) - Date.parse(a.ended_at)).map(({ job_id: id }) => id);
+  const jobs = await fetchWithRuns(order, options);
+  const found = jobs.map((job) => ({ ...job, letter: letters.find(({ job_id: id }) => id === job.job_id) }));
+  return { body: found.sort((a, b) => order.indexOf(a.job_id) - order.indexOf(b.job_id)) };
+}
+
+export async function fetchWithRuns(ids: readonly string[], options: FetchOptions): Promise<ListedJob[]> {
+  const path = `/jobs?job_ids=${encodeURIComponent(ids.join())}&recent=${RUNS}`;
+  return (await askPages<ListedJob>(path, { ...options, most: ids.length, pagesMax: PAGES_MAX })).body;
 }
 
 /** Returns the latest failed run, and the first run of the current failure streak. */

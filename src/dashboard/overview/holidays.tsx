@@ -5,7 +5,7 @@ import { useQuery } from "../app/use-query.ts";
 import type { ListedCalendar } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { Command } from "../ui/copy-command.tsx";
-import { Section } from "../ui/page-layout.tsx";
+import { QueryStatus, Section } from "../ui/page-layout.tsx";
 
 const WEEKDAYS: Readonly<Record<string, string>> = {
   MON: "Mondays",
@@ -19,8 +19,9 @@ const WEEKDAYS: Readonly<Record<string, string>> = {
 const SHOWN = 4;
 
 export function Holidays() {
-  const { body: calendars } = useQuery<ListedCalendar[]>("/calendars");
-  if (calendars === undefined) return null;
+  const query = useQuery<ListedCalendar[]>("/calendars");
+  const { body: calendars } = query;
+  if (calendars === undefined) return <QueryStatus asked={query} what="Holidays" />;
   return (
     <Section title="Holidays" note="Shared by the whole cluster">
       {calendars.length === 0 ? (

@@ -1,11 +1,12 @@
 // Fetches and shows the summary of last night's runs.
 
-import { useEffect, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { capitalize } from "../../base/values.ts";
-import { allowCached, errorMessage } from "../app/api.ts";
+import type { FetchOptions } from "../app/api.ts";
+import { useLoader } from "../app/use-query.ts";
 import { iso, runsAround } from "../runs/finished-runs.ts";
-import { failureCount, fetchPages } from "./failing-jobs.ts";
-import { live, nowMs, refreshCount } from "../app/live-stats.ts";
+import { failureCount, fetchWithRuns } from "./failing-jobs.ts";
+import { live, nowMs } from "../app/live-stats.ts";
 import { hasRecovered, describeTally, nightAt, describeNight, describeRecovery, tallyOf } from "./night-totals.ts";
 import type { NightHours, NightTally } from "./night-totals.ts";
 import { to } from "../app/router.ts";
@@ -21,56 +22,30 @@ const CHECKED_MAX = 30;
 const NAMED_MAX = 3;
 const OTHERS = { unknown: "had a run with an unknown outcome", missed: "missed a run", warned: "had a warning" };
 
-type NightCounts = { readonly tallies: Readonly<Record<string, NightTally>>; readonly recovered: readonly string[] };
-
-async function countNight(night: NightHours, signal: AbortSignal, maxAgeS: number): Promise<NightCounts> {
+async function countNight(night: NightHours, options: FetchOptions) {
   const tallies: Record<string, NightTally> = {};
   for (const status of ["failed", ...Object.keys(OTHERS)]) {
-    const { runs, isWhole } = await runsAround(status, night, { most: RUNS_MAX, maxAgeS, signal });
+    const { runs, isWhole } = await runsAround(status, night, RUNS_MAX, options);
     tallies[status] = tallyOf(runs, night, isWhole);
   }
   const ids = tallies["failed"]?.jobs.slice(0, CHECKED_MAX) ?? [];
-  const path = `/jobs?job_ids=${encodeURIComponent(ids.join(","))}&recent=24`;
-  const jobs = await fetchPages(path, ids.length, { signal, ...allowCached(maxAgeS) });
-  return { tallies, recovered: jobs.filter(hasRecovered).map(({ job_id: id }) => id) };
-}
-
-/** Returns the night's run counts, or an error message if they couldn't be loaded. */
-function useNightCounts(night: NightHours): NightCounts | string | undefined {
-  const [state, setState] = useState<{ readonly fromMs: number; readonly counted: NightCounts | string }>();
-  const { fromMs } = night;
-  useEffect(() => {
-    const stop = new AbortController();
-    let [lastMs, failing, isBusy] = [0, 0, false];
-    const poll = async (): Promise<void> => {
-      const waitMs = failureCount(live.peek()) === failing ? POLL_MS : POLL_MIN_MS;
-      if (isBusy || document.hidden || Date.now() - lastMs < waitMs) return;
-      isBusy = true;
-      const counted = await countNight(night, stop.signal, lastMs === 0 ? 0 : (0.8 * waitMs) / 1_000).catch(errorMessage);
-      [lastMs, failing, isBusy] = [Date.now(), typeof counted === "string" ? -1 : failureCount(live.peek()), false];
-      if (!stop.signal.aborted) setState({ fromMs, counted });
-    };
-    void poll();
-    const timer = setInterval(() => void poll(), 1_000);
-    return () => {
-      stop.abort();
-      clearInterval(timer);
-    };
-  }, [fromMs, refreshCount.value]);
-  return state?.fromMs === fromMs ? state.counted : undefined;
+  const recovered = (await fetchWithRuns(ids, options)).filter(hasRecovered).map(({ job_id: id }) => id);
+  return { body: { fromMs: night.fromMs, tallies, recovered } };
 }
 
 export function LastNight() {
   const night = nightAt(nowMs.value, zone.value);
-  const counted = useNightCounts(night);
+  const failures = useMemo(() => failureCount(live.peek()), [live.value === undefined, Math.floor(nowMs.value / POLL_MIN_MS)]);
+  const { body, error } = useLoader(`night ${night.fromMs} ${failures}`, (options) => countNight(night, options), POLL_MS, true);
+  const counted = body?.fromMs === night.fromMs ? body : undefined;
   const when = describeNight(night, nowMs.value);
   const label = <b>{nowMs.value < night.toMs ? "Tonight: " : "Last night: "}</b>;
-  const failed = typeof counted === "object" ? counted.tallies["failed"] : undefined;
-  if (typeof counted !== "object" || failed === undefined)
+  const failed = counted?.tallies["failed"];
+  if (counted === undefined || failed === undefined)
     return (
       <p class="night">
         {label}
-        {counted === undefined ? "Counting…" : `The runs couldn't be counted: ${counted as string}.`}
+        {error === undefined ? "Counting…" : `The runs couldn't be counted: ${error}.`}
       </p>
     );
   const { tallies, recovered } = counted;

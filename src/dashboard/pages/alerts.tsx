@@ -1,45 +1,39 @@
 // The Alerts page: each alert's recipient, events and delivery status.
 
-import { useEffect, useState } from "preact/hooks";
 import { alertActions, jobActions } from "../actions/actions.ts";
-import { useQuery } from "../app/use-query.ts";
-import { fetchPages } from "../overview/failing-jobs.ts";
-import { useStableList, useOwnChange } from "../app/stable-list.ts";
-import { refreshCount } from "../app/live-stats.ts";
+import { useLoader, useQuery } from "../app/use-query.ts";
+import { askPages } from "../app/api.ts";
+import { useStableList } from "../app/stable-list.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Empty, Head, QueryStatus, JobLink } from "../ui/page-layout.tsx";
 import { AddAlertForm } from "../alerts/alert-form.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Undelivered } from "../alerts/undelivered.tsx";
 import { describeEvents, describeMatch, alertStatus, describeRecipient } from "../alerts/describe.ts";
-import type { Alert } from "../app/types.ts";
+import type { Alert, ListedJob } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { DialogButton } from "../ui/form-dialog.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { to } from "../app/router.ts";
 import { rights } from "../app/session.ts";
+import { catchUp } from "../app/freshness.ts";
 
+const DEFINITIONS_POLL_MS = 60_000;
 const idOf = ({ job_id: id }: Alert): string => id;
 
 export function Alerts() {
   const result = useQuery<Alert[]>("/alerts");
   const { body: alerts } = result;
-  const held = useStableList(alerts, "", idOf);
+  const held = useStableList(alerts, idOf);
   const { rows = [] } = held;
   const ids = rows.map(idOf).join(",");
   const defined = useDefinitions(ids);
-  const changed = useOwnChange(held, alerts);
-  const again = (): void => {
-    changed();
-    result.again();
-  };
   const add = alerts && (
     <DialogButton label="Add an alert" look="first">
-      {(close) => <AddAlertForm taken={alerts.map(idOf)} after={again} close={close} />}
+      {(close) => <AddAlertForm taken={alerts.map(idOf)} close={close} />}
     </DialogButton>
   );
   return (
@@ -50,8 +44,7 @@ export function Alerts() {
       <QueryStatus asked={result} what="Alerts" />
       {alerts?.length === 0 ? <Empty>An alert notifies you by email, Slack, Teams, Discord, PagerDuty or a webhook.</Empty> : null}
       <Undelivered alerts={alerts ?? []} />
-      <UpdatesButton fresh={held.fresh} gone={held.gone.size} show={held.show} />
-      {rows.length === 0 ? null : <Table alerts={rows} gone={held.gone} defined={defined} again={again} />}
+      {rows.length === 0 ? null : <Table alerts={rows} gone={held.gone} defined={defined} />}
       <details class="commands">
         <summary>CLI commands</summary>
         <Command text="pawl alert ls" />
@@ -63,20 +56,16 @@ export function Alerts() {
 
 type AlertDefinition = { readonly namespace: string; readonly payload?: unknown };
 
-/** Fetches each alert's definition to get its recipient and namespace. Definitions rarely change, so they aren't polled. */
+/** Fetches each alert's definition to get its recipient and namespace. */
 function useDefinitions(ids: string): ReadonlyMap<string, AlertDefinition> {
-  const [defined, setDefined] = useState<ReadonlyMap<string, AlertDefinition>>(new Map());
-  useEffect(() => {
-    if (ids === "") return undefined;
-    const stop = new AbortController();
-    fetchPages(`/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`, ids.split(",").length, { signal: stop.signal }).then(
-      (jobs) => setDefined(new Map(jobs.map((job) => [job.job_id, job]))),
-      // Ignore errors: rows then show the job type instead of the recipient, and the connection banner reports network failures.
-      () => undefined,
-    );
-    return () => stop.abort();
-  }, [ids, refreshCount.value]);
-  return defined;
+  const path = `/jobs?payload=true&job_ids=${encodeURIComponent(ids)}`;
+  const { body: jobs } = useLoader(
+    ids === "" ? undefined : path,
+    (options) => askPages<ListedJob>(path, options),
+    DEFINITIONS_POLL_MS,
+    true,
+  );
+  return new Map(jobs?.map((job) => [job.job_id, job]));
 }
 
 function headline(alerts: readonly Alert[]) {
@@ -115,33 +104,27 @@ type TableProps = {
   readonly alerts: readonly Alert[];
   readonly gone: ReadonlySet<string>;
   readonly defined: ReadonlyMap<string, AlertDefinition>;
-  readonly again: () => void;
 };
 
-function Table({ alerts, gone, defined, again }: TableProps) {
+function Table({ alerts, gone, defined }: TableProps) {
   return (
     <section>
       <DataTable class="stack alerts" ascending="Alert" names={["State", "Alert", "Notifies", "When", "Last sent", "Next"]} hasActions>
         {alerts.map((alert) => (
-          <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} again={again} />
+          <Row key={alert.job_id} alert={alert} defined={defined.get(alert.job_id)} isGone={gone.has(alert.job_id)} />
         ))}
       </DataTable>
     </section>
   );
 }
 
-type RowProps = {
-  readonly alert: Alert;
-  readonly defined: Partial<AlertDefinition> | undefined;
-  readonly isGone: boolean;
-  readonly again: () => void;
-};
+type RowProps = { readonly alert: Alert; readonly defined: Partial<AlertDefinition> | undefined; readonly isGone: boolean };
 
-function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: RowProps) {
+function Row({ alert, defined: { payload, namespace } = {}, isGone }: RowProps) {
   const { job_id: id, job_type: type, muted_until: muted, told_at: sentAt, next_at: next, pending, match, dropped } = alert;
   const recipient = payload === undefined ? type : describeRecipient(type, payload);
   const what = `${describeMatch(match ?? {})}: ${describeEvents(alert)}`;
-  const shared = { ids: [id], spaces: namespace, after: again, look: "small" } as const;
+  const shared = { ids: [id], spaces: namespace, look: "small" } as const;
   return (
     <tr class={isGone ? "gone" : ""}>
       <td class="fit">
@@ -190,7 +173,7 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone, again }: Row
           <ActionButton action={alertActions.test} {...shared} />
           <Menu label={`More actions for ${id}`}>
             <ActionButton action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />
-            <ActionButton action={jobActions.delete} {...shared} />
+            <ActionButton action={jobActions.delete} {...shared} after={catchUp} />
           </Menu>
         </div>
       </td>

@@ -11,27 +11,26 @@ import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Filter, SearchFilter } from "../ui/filter.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
 import { zone, zoneLabel } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
-import { usePages } from "../app/use-pages.ts";
+import { useLoader } from "../app/use-query.ts";
 
 /** Downloads use the largest page size that the API allows. */
 const DOWNLOAD_PAGE = 1_000;
 const recordKey = ({ number, book }: AuditRecord): string => `${book} ${number}`;
 
+const useBook = (path: string | undefined) => useLoader(path, (options) => askPages<AuditRecord>(path ?? "", { ...options, most: PAGE }));
+
 export function Audit() {
   const { query } = currentRoute.value;
   const paths = bookQueries(query).map((each) => `/audit?${auditQuery(each).toString()}`);
-  const [first, second] = [usePages<AuditRecord>(paths[0], PAGE), usePages<AuditRecord>(paths[1], PAGE)];
+  const [first, second] = [useBook(paths[0]), useBook(paths[1])];
   const merged = useMemo(() => mergeBooks([first, second].slice(0, paths.length)), [first.body, second.body, paths.length]);
   const result = { ...(second.error === undefined ? first : second), ...merged };
-  const held = useStableList(result.body, paths.join(), recordKey);
-  const { rows } = held;
-  const isOld = query.has("cursor");
+  const { rows } = useStableList(result.body, recordKey, { key: paths.join(), lasts: () => true });
   return (
     <>
       <Head small title="Audit" trail="Audit log" actions={result.status === 403 ? undefined : <DownloadButton query={query} />}>
@@ -40,7 +39,6 @@ export function Audit() {
       {result.status === 403 ? null : <Filters query={query} />}
       <QueryStatus asked={result} what="The audit log" />
       {rows?.length === 0 ? <Empty>{query.size === 0 ? "Every change is recorded here." : <None />}</Empty> : null}
-      {isOld ? null : <UpdatesButton fresh={held.fresh} show={held.show} />}
       {rows === undefined || rows.length === 0 ? null : <Table records={rows} />}
       {result.next === undefined ? null : (
         <p class="more">

@@ -38,24 +38,25 @@ export function Cluster() {
   const nodes = useQuery<WorkerNode[]>("/nodes", 2_000);
   const { body: health } = useQuery<ClusterHealth>("/cluster/health", 2_000);
   // Only the leader knows each member's lag and clock.
-  const members = result.body?.members.map((member) => ({ ...member, ...health?.members.find(({ id }) => id === member.id) })) ?? [];
+  const members = (result.body?.members ?? []).map((own) => {
+    const member = { ...own, ...health?.members.find(({ id }) => id === own.id) };
+    return own.healthy && member.state !== "unreachable"
+      ? member
+      : { ...member, healthy: false, state: "unreachable" as const, clock_skew_ms: null };
+  });
   const body = result.body && { ...result.body, members };
-  const refresh = (): void => {
-    result.again();
-    nodes.again();
-  };
   const [fact, consequence] = body === undefined ? ["Cluster"] : clusterHeadline(members, body.leader_id);
   return (
     <>
-      <Head title="Cluster" actions={body && <Actions cluster={body} again={result.again} />}>
+      <Head title="Cluster" actions={body && <Actions cluster={body} />}>
         <b class={members.every(({ healthy }) => healthy) ? undefined : "failed"}>{fact}</b> <span>{consequence}</span>
       </Head>
-      {nodes.body === undefined || body?.paused ? null : <p class="note soft">{capacity(nodes.body)}</p>}
+      {nodes.body === undefined || body?.paused || body?.leader_id === null ? null : <p class="note soft">{capacity(nodes.body)}</p>}
       <QueryStatus asked={result} what="The cluster" />
       <Problems health={health} />
-      {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} again={refresh} />}
-      <LoadPanel load={health?.load} />
-      {nodes.body === undefined ? null : <Workers nodes={nodes.body} again={nodes.again} />}
+      {body === undefined ? null : <MemberTable cluster={body} nodes={nodes.body ?? []} />}
+      <LoadPanel load={health?.load} hasLeader={body?.leader_id !== null} />
+      {nodes.body === undefined ? null : <Workers nodes={nodes.body} />}
       {nodes.body?.map((node) => (node.draining === null ? null : <Draining key={node.node_id} node={node} />))}
       <ExpiringCertificates cluster={body} />
       {body?.members.some(({ state }) => state === "unreachable") === true ? <UnreachableHelp /> : null}
@@ -65,14 +66,14 @@ export function Cluster() {
   );
 }
 
-function Actions({ cluster: { name, paused }, again }: { readonly cluster: Members; readonly again: () => void }) {
+function Actions({ cluster: { name, paused } }: { readonly cluster: Members }) {
   const dialog = useRef<HTMLDialogElement>(null);
   return (
     <>
       <button type="button" class="first" aria-haspopup="dialog" onClick={() => dialog.current?.showModal()}>
         Add a node
       </button>
-      <ActionButton action={paused === null ? clusterActions.pause : clusterActions.resume} ids={[name]} after={again} />
+      <ActionButton action={paused === null ? clusterActions.pause : clusterActions.resume} ids={[name]} />
       <dialog ref={dialog} class="instructions" aria-label="Add a node">
         <h2>Add a member</h2>
         <p>A member stores data and runs jobs. Start a node with this cluster's name in its settings, then add it:</p>
@@ -110,9 +111,9 @@ function UnreachableHelp() {
   );
 }
 
-type TableProps = { readonly cluster: Members; readonly nodes: readonly WorkerNode[]; readonly again: () => void };
+type TableProps = { readonly cluster: Members; readonly nodes: readonly WorkerNode[] };
 
-function MemberTable({ cluster, nodes, again }: TableProps) {
+function MemberTable({ cluster, nodes }: TableProps) {
   const { members, leader_id: leader } = cluster;
   return (
     <Section title="Members">
@@ -125,7 +126,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
       >
         {byName(members, ({ id }) => id).map(({ id, role, state, healthy, lag, clock_skew_ms: skew, version, api }) => {
           const node = nodes.find(({ node_id: name }) => name === id);
-          const shared = { ids: [id], after: again, look: "small" };
+          const shared = { ids: [id], look: "small" };
           return (
             <tr key={id}>
               <td class="fit">
@@ -169,9 +170,7 @@ function MemberTable({ cluster, nodes, again }: TableProps) {
                   {node && <ActionButton action={nodeActions[node.draining === null ? "drain" : "resume"]} {...shared} />}{" "}
                   {role === "voter" && healthy ? <ActionButton action={memberActions.lead} {...shared} /> : null}
                   {role === "learner" ? <ActionButton action={memberActions.promote} {...shared} /> : null}{" "}
-                  {members.length > 1 && id !== leader ? (
-                    <ActionButton action={memberActions.remove} ids={[id]} after={again} look="plain" />
-                  ) : null}
+                  {members.length > 1 && id !== leader ? <ActionButton action={memberActions.remove} ids={[id]} look="plain" /> : null}
                 </span>
               </td>
             </tr>

@@ -13,7 +13,7 @@ import { nameOf } from "../app/job-names.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { currentRoute, navigate, redirect, to } from "../app/router.ts";
 import type { Execution as Run, Job } from "../app/types.ts";
-import { useQuery } from "../app/use-query.ts";
+import { useQuery, useRefreshOn } from "../app/use-query.ts";
 import { isBad, isOpen } from "../jobs/last-run.ts";
 import type { Revisions } from "../jobs/timeline-entries.ts";
 import { useRunTimes } from "../runs/fetch-durations.ts";
@@ -36,7 +36,7 @@ export function Execution() {
   const isJobsPage = job !== undefined && isOneOff(job) && job.execution_id === id;
   useEffect(() => (isJobsPage ? redirect(to(["jobs", job.job_id])) : undefined), [isJobsPage]);
   // The job's actions change when its run ends.
-  useEffect(() => (job === undefined ? undefined : jobQuery.again()), [isLive]);
+  useRefreshOn(run && isLive);
   const { body: letter } = useDeadLetter(run?.failed_step && isBad(run) ? run.job_id : undefined);
   const runs = <Link path={["executions"]}>Runs</Link>;
   if (run === undefined || isJobsPage || (job ?? jobQuery.error) === undefined) {
@@ -58,11 +58,7 @@ export function Execution() {
   );
   return (
     <>
-      <Head
-        title={`${nameOf(run)} ${run.detail ?? run.status}`}
-        trail={trail}
-        actions={<Buttons run={run} job={job} again={result.again} />}
-      >
+      <Head title={`${nameOf(run)} ${run.detail ?? run.status}`} trail={trail} actions={<Buttons run={run} job={job} />}>
         <JobLink id={run.job_id} look="bare" /> <RunHeadline run={run} job={job} />
       </Head>
       <SlowNotice run={run} />
@@ -94,7 +90,7 @@ type RunProps = { readonly run: Run; readonly job: Job | undefined };
 function Columns({ run, job }: RunProps) {
   const hasPayload = job?.payload !== undefined && job.payload !== null;
   const revisions = useQuery<Revisions>(hasPayload ? `/jobs/${encodeURIComponent(run.job_id)}/revisions` : undefined, 0);
-  useEffect(() => (revisions.body === undefined ? undefined : revisions.again()), [job?.revision]);
+  useRefreshOn(job?.revision);
   const type = <a href={to(["executions"], { type: run.job_type })}>{run.job_type}</a>;
   return (
     <div class="two run-page">
@@ -136,13 +132,13 @@ function canTrigger(job: Job | undefined): job is Job {
   return job?.actions?.includes("trigger") === true && !isOneOff(job);
 }
 
-function Buttons({ run, job, again }: RunProps & { readonly again: () => void }) {
+function Buttons({ run, job }: RunProps) {
   const isLive = isOpen(run);
   const over = useJustEnded(isLive);
   const letters = useDeadLetter(isBad(run) ? run.job_id : undefined);
   const shared = { spaces: job?.namespace, ids: [run.job_id], after: () => openStartedRun(run) };
   if (isLive || over !== undefined) {
-    const own = { ...shared, ids: [run.execution_id ?? ""], after: again, over };
+    const own = { ...shared, ids: [run.execution_id ?? ""], after: undefined, over };
     return (
       <>
         {canWake(run) ? <ActionButton {...own} action={wakeRun(run)} look="first" /> : null}
@@ -167,12 +163,7 @@ function Buttons({ run, job, again }: RunProps & { readonly again: () => void })
       {redrivesOf(letter, run).map((each, at) => (
         <ActionButton key={each.label} {...shared} action={each} look={at === 0 && isWorthResuming(letter) ? "first" : ""} />
       ))}
-      <ActionButton
-        {...shared}
-        action={putAside}
-        look={isWorthResuming(letter) ? "" : "first"}
-        after={() => [again, letters.again].forEach((reload) => reload())}
-      />
+      <ActionButton {...shared} action={putAside} look={isWorthResuming(letter) ? "" : "first"} after={undefined} />
       {giveUpActions(seen).map((each) => (
         <ActionButton key={each.name} {...shared} action={each} />
       ))}

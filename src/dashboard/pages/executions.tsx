@@ -2,7 +2,7 @@
 
 import type { ExecutionCounts } from "../../client/index.ts";
 import { partsAt, SLOW_POLL_MS, useList, useParts } from "../app/use-list.ts";
-import { tookMs } from "../jobs/last-run.ts";
+import { isOpen, tookMs } from "../jobs/last-run.ts";
 import { nowMs } from "../app/live-stats.ts";
 import { SHARED, sharedFilters, valuesOf, type Facet } from "../ui/facets.ts";
 import { FilterBar } from "../ui/filter-bar.tsx";
@@ -50,21 +50,22 @@ export function Executions() {
   const sort = by === "Took" ? (query.has("reverse") ? "duration" : "-duration") : undefined;
   const list = useList(query.toString(), (paging) => to(["executions"], { ...apiQuery(query), sort, ...paging }), runId, {
     firstCursor: cursor,
+    lasts: (run) => !isOpen(run),
     ...(sort === undefined && { order: latestFirst }),
   });
   const load = partsAt<ExecutionCounts>((paging) => to(["counts", "executions"], { ...apiQuery(query), ...paging }));
   const counts = useParts(to(["counts"], filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS);
-  const totals = counts.error ? undefined : counts.body?.at(-1);
+  const totals = counts.body?.at(-1);
   const long = list.rows?.filter((run) => (tookMs(run, nowMs.value) ?? 0) > SLOWER_BY_MS) ?? [];
   const jobs = useTimedJobs([...new Set(long.map(({ job_id: id }) => id))].sort());
   const none = query.size === 0 ? <Empty>Nothing has run yet. Runs of all your jobs will appear here.</Empty> : <NoMatch what="runs" />;
   return (
     <div class="list" aria-busy={list.isStale && list.isLoading}>
-      <ListHead title="Runs" says={totals && runsHeadline(totals, filters)} asOfMs={counts.asOfMs ?? list.asOfMs} />
+      <ListHead title="Runs" says={totals && runsHeadline(totals, filters)} />
       <FilterBar facets={FACETS} isStale={list.isStale} />
       <QueryStatus asked={list} what="Runs" />
       {list.isEmpty ? none : null}
-      {list.rows?.length ? <RunTable held={cursor ? { ...list, fresh: 0 } : list} by={by} timesOf={(id) => jobs.get(id)?.recent} /> : null}
+      {list.rows?.length ? <RunTable held={list} by={by} timesOf={(id) => jobs.get(id)?.recent} /> : null}
       {list.next === undefined ? null : (
         <p class="more">
           <a href={to(["executions"], { ...filters, cursor: list.next })}>{sort ? "More runs" : "Older runs"}</a>

@@ -6,7 +6,7 @@ import { typeable } from "../../base/values.ts";
 import { deadLetterActions, giveUpActions, redriveChoices } from "../actions/dead-letter-actions.ts";
 import { errorMessage } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
-import { failurePlace, fetchDeadLetters, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
+import { failurePlace, fetchDeadLetters, HANDLED, type LetterFilters, type SeenFailures } from "../runs/dead-letters.ts";
 import { notice } from "../actions/run-action.ts";
 import { useList } from "../app/use-list.ts";
 import { ActionButton } from "../actions/buttons.tsx";
@@ -15,7 +15,6 @@ import { Errors } from "../runs/error-groups.tsx";
 import { Empty, Section, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { DeadLetterDetails } from "../runs/dead-letter-details.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
@@ -29,6 +28,7 @@ import { nameOf, withNames } from "../app/job-names.ts";
 import { Retrying, useJobTypes } from "../jobs/type-table.tsx";
 import { splitChildId } from "../../definition/job-names.ts";
 import { RunsAtRisk } from "../runs/runs-at-risk.tsx";
+import { catchUp } from "../app/freshness.ts";
 
 const FACETS: readonly Facet[] = [
   { name: "error", label: "Error contains" },
@@ -62,16 +62,7 @@ export function Failures() {
   const rows = [...linked.filter((row) => idOf(row) === open), ...(list.rows ?? [])];
   const [picked, pick] = useState<SeenFailures>(new Map());
   useEffect(() => pick(new Map()), [key, list.isStale]);
-  // Only bulk actions reset the list. After an action on one job the rows stay put, so the user can work through them.
-  const again = (isReset = false): void => {
-    pick(new Map());
-    errors.again();
-    list.again(isReset);
-  };
-  const show = (): void => {
-    pick((was) => new Map([...was].filter(([id]) => !list.gone.has(id))));
-    list.show();
-  };
+  useEffect(() => pick((was) => new Map([...was].filter(([id]) => !list.gone.has(id)))), [list.gone.size]);
   const groups = errors.body;
   const all = groups?.matching ?? 0;
   const isGrouped = groups !== undefined && groups.errors.length > 1 && groups.errors.some((group) => group.count > 1);
@@ -90,20 +81,17 @@ export function Failures() {
       <RunsAtRisk errors={groups?.errors ?? []} types={types} />
       <Retrying types={retrying} namespace={filters.namespace} />
       {isGrouped ? <ByError errors={groups} /> : null}
-      <UpdatesButton fresh={list.fresh} gone={list.gone.size} show={show} />
       {list.isEmpty ? <None isFiltered={hasFilters({ ...chosen, children })} /> : null}
       {rows.length === 0 ? null : <h2 class={isGrouped || retrying.length > 0 ? "after" : "unseen"}>By job</h2>}
-      {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} again={again} />}
+      {rows.length === 0 ? null : <Table letters={rows} gone={list.gone} picked={picked} pick={pick} />}
       <ShowMore list={list} />
-      {picked.size === 0 || list.isStale ? null : (
-        <Bulk picked={picked} all={all} filters={filters} pick={pick} again={() => again(true)} />
-      )}
+      {picked.size === 0 || list.isStale ? null : <Bulk picked={picked} all={all} filters={filters} pick={pick} />}
       <Commands filters={filters} />
     </div>
   );
 }
 
-type Picking = { readonly picked: SeenFailures; readonly pick: Dispatch<StateUpdater<SeenFailures>>; readonly again: () => void };
+type Picking = { readonly picked: SeenFailures; readonly pick: Dispatch<StateUpdater<SeenFailures>> };
 
 function ByError({ errors: { errors } }: { readonly errors: DeadErrors }) {
   const [isExpanded, showAll] = useState(false);
@@ -134,11 +122,11 @@ function None({ isFiltered }: { readonly isFiltered: boolean }) {
 
 type TableProps = Picking & { readonly letters: readonly DeadLetter[]; readonly gone: ReadonlySet<string> };
 
-function Table({ letters, gone, picked, pick, again }: TableProps) {
+function Table({ letters, gone, picked, pick }: TableProps) {
   const open = currentRoute.value.query.get("job");
   const isAll = letters.every(({ job_id: id }) => picked.has(id));
   const [hasStreaks, hasExpiry] = [letters.some(({ failures }) => failures > 1), letters.some(({ expires_at: at }) => at)];
-  const shared = { hasStreaks, hasExpiry, picked, pick, again };
+  const shared = { hasStreaks, hasExpiry, picked, pick };
   return (
     <table class="stack letters">
       <thead>
@@ -177,11 +165,11 @@ function Table({ letters, gone, picked, pick, again }: TableProps) {
 
 type RowProps = Picking & { readonly letter: DeadLetter } & Readonly<Record<"isGone" | "isOpen" | "hasStreaks" | "hasExpiry", boolean>>;
 
-function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, again }: RowProps) {
+function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick }: RowProps) {
   const { job_id: id, status, error, attempts, failures, failing_since: since } = letter;
   const seen = new Map([[id, letter]]);
   const actions = [...redriveChoices(seen).slice(letter.payload_changed ? -1 : 0), deadLetterActions(seen).putAside];
-  const over = isGone ? "This failure was already handled, or the job has recovered" : undefined;
+  const over = isGone ? HANDLED : undefined;
   const toggle = (): void =>
     pick((was) => {
       const now = new Map(was);
@@ -217,7 +205,7 @@ function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, agai
           {actions.map((action) => (
             <Fragment key={action.label}>
               {" "}
-              <ActionButton action={action} ids={[id]} spaces={letter.namespace} after={again} look="small" over={over} />
+              <ActionButton action={action} ids={[id]} spaces={letter.namespace} look="small" over={over} />
             </Fragment>
           ))}
         </span>
@@ -228,11 +216,16 @@ function Row({ letter, isGone, isOpen, hasStreaks, hasExpiry, picked, pick, agai
 
 type BulkProps = Picking & { readonly all: number; readonly filters: LetterFilters };
 
-function Bulk({ picked, all, filters, pick, again }: BulkProps) {
+function Bulk({ picked, all, filters, pick }: BulkProps) {
   const [isLoading, setLoading] = useState(false);
   const ids = [...picked.keys()];
   const spaces = [...picked.values()].flatMap(({ namespace = [] }) => namespace);
   const { putAside } = deadLetterActions(picked);
+  // Only bulk actions reset the list. After an action on one job the rows stay put, so the user can work through them.
+  const after = (): void => {
+    pick(new Map());
+    catchUp();
+  };
   const more = async (): Promise<void> => {
     setLoading(true);
     try {
@@ -255,10 +248,10 @@ function Bulk({ picked, all, filters, pick, again }: BulkProps) {
         )}
       </p>
       {redriveChoices(picked).map((redrive) => (
-        <ActionButton key={redrive.label} action={redrive} ids={ids} spaces={spaces} after={again} look="small" />
+        <ActionButton key={redrive.label} action={redrive} ids={ids} spaces={spaces} after={after} look="small" />
       ))}
       {[putAside, ...giveUpActions(picked)].map((action) => (
-        <ActionButton key={action.name} action={action} ids={ids} spaces={spaces} after={again} look="small" />
+        <ActionButton key={action.name} action={action} ids={ids} spaces={spaces} after={after} look="small" />
       ))}
       <button type="button" class="plain" data-key="Escape" onClick={() => pick(new Map())}>
         Clear

@@ -4,7 +4,7 @@ import { operand, typeable } from "../../base/values.ts";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Action } from "../actions/actions.ts";
 import { actionsOf, isOneOff } from "../actions/offered-actions.ts";
-import { useQuery, type QueryResult } from "../app/use-query.ts";
+import { useQuery, useRefreshOn, type QueryResult } from "../app/use-query.ts";
 import { ActionButton, Commands } from "../actions/buttons.tsx";
 import { Head, Link, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { DidItRun } from "../jobs/why-form.tsx";
@@ -40,7 +40,8 @@ export function Job() {
   const chain = useGraph(path);
   const { body: graph } = chain;
   const { body: job } = result;
-  const revisions = useRevisions(path, job);
+  const revisions = useQuery<Revisions>(job && `${path}/revisions`, REVISIONS_POLL_MS);
+  useRefreshOn(job && `${job.revision} ${job.status}`);
   const recent = useRecentRuns(job, history);
   const letter = useDeadLetter(job?.trigger_repeats === "steps" && job.actions?.includes("redrive") && !isOneOff(job) ? id : undefined);
   useJobZone(job);
@@ -55,33 +56,28 @@ export function Job() {
       </>
     );
   }
-  const again = (): void => {
-    result.again();
-    history.again();
-    chain.again();
-  };
-  if (isOneOff(job)) return <OneOffJob job={job} history={history} recent={recent} revisions={revisions} graph={graph} again={again} />;
+  if (isOneOff(job)) return <OneOffJob job={job} history={history} recent={recent} revisions={revisions} graph={graph} />;
   const actions = actionsOf({ ...job, recent }, letter.body).filter(({ name }) => name !== "put-aside");
   const others = [typeable(["pawl", "job", "get", operand(id)]), typeable(["pawl", "job", "history", operand(id)])];
   const hasRun = history.body?.some(({ attempt }) => attempt > 0) === true || job.start_time !== null;
   return (
     <>
-      <Head title={nameOf(job)} trail={trail} actions={<Buttons job={job} actions={actions} again={again} />}>
+      <Head title={nameOf(job)} trail={trail} actions={<Buttons job={job} actions={actions} />}>
         {history.body === undefined ? nameOf(job) : <JobHeadline job={job} runs={recent} graph={graph} />}
       </Head>
       <JobSummary job={job} />
       {job.copy_of === undefined ? null : <CopyOf parent={job.copy_of} />}
       <div key={id} class="job-page">
         <div>
-          <LatestRuns job={job} history={history} recent={recent} revisions={revisions} again={again}>
+          <LatestRuns job={job} history={history} recent={recent} revisions={revisions}>
             {job.copies === undefined ? null : <CopyList copies={job.copies} />}
             {graph?.edges[0] && <DependencyGraph graph={graph} id={id} />}
             {hasRun && hasTimes(job) && job.copies === undefined ? <DurationChart id={id} /> : null}
           </LatestRuns>
         </div>
         <div class="job-side">
-          {hasTimes(job) ? <NextRuns job={job} again={again} /> : null}
-          <SkippedRuns job={job} again={again} />
+          {hasTimes(job) ? <NextRuns job={job} /> : null}
+          <SkippedRuns job={job} />
           <Managed name={job.managed_by} drift={revisions.body?.managed} />
           <Section title="Definition">
             <JobDefinition job={job} />
@@ -100,15 +96,6 @@ function useRecentRuns(job: Definition | undefined, { body: runs = [], next }: Q
   const id = next !== undefined && runs.every(({ execution_id: own }) => own === null) ? job?.execution_id : undefined;
   const { body: last } = useQuery<Execution>(id ? `/executions/${encodeURIComponent(id)}` : undefined);
   return last === undefined ? runs : [...runs, last];
-}
-
-/** Refetches immediately when the job's revision or status changes. */
-function useRevisions(path: string, job: Definition | undefined): QueryResult<Revisions> {
-  const result = useQuery<Revisions>(job && `${path}/revisions`, REVISIONS_POLL_MS);
-  useEffect(() => {
-    if (result.body !== undefined) result.again();
-  }, [job?.revision, job?.status]);
-  return result;
 }
 
 /** The live stream doesn't report the end of a `keep`, and some users may not read it. */
@@ -146,18 +133,11 @@ function useJobZone(job: Definition | undefined): void {
   }, [own]);
 }
 
-function Buttons({ job, actions, again }: { readonly job: Definition; readonly actions: readonly Action[]; readonly again: () => void }) {
+function Buttons({ job, actions }: { readonly job: Definition; readonly actions: readonly Action[] }) {
   const id = job.job_id;
   const primary = actions.find(({ name }) => name === "resume") ?? actions[0];
   const buttons = actions.map((action) => (
-    <ActionButton
-      key={action.label}
-      action={action}
-      ids={[id]}
-      spaces={job.namespace}
-      after={again}
-      look={action === primary ? "first" : ""}
-    />
+    <ActionButton key={action.label} action={action} ids={[id]} spaces={job.namespace} look={action === primary ? "first" : ""} />
   ));
   const remove = job.actions?.includes("cancel") && !endsDeadLetter(job) && buttons.pop();
   const copy = id !== BACKUP_JOB && (
@@ -175,7 +155,7 @@ function Buttons({ job, actions, again }: { readonly job: Definition; readonly a
         </a>
       )}
       <Menu label="More actions">
-        <OneRunButtons job={job} again={again} />
+        <OneRunButtons job={job} />
         {copy}
         {remove}
       </Menu>

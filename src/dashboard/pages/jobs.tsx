@@ -14,8 +14,7 @@ import { hasFilters, jobsHeadline } from "../ui/list-headlines.ts";
 import { JobName, ListHead, NoMatch, ShowMore } from "../ui/list-parts.tsx";
 import { Empty, QueryStatus } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
-import { Operations, useOperations } from "../actions/bulk-progress.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
+import { Operations } from "../actions/bulk-progress.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { RunStrip } from "../jobs/run-strip.tsx";
 import { Time } from "../ui/timestamp.tsx";
@@ -32,6 +31,7 @@ import { useJobTypes } from "../jobs/type-table.tsx";
 import { FoundChildren } from "../jobs/family.tsx";
 import { failureCount } from "../overview/failing-jobs.ts";
 import { nodeNowMs } from "../app/node-time.ts";
+import { useFreeze } from "../app/stable-list.ts";
 
 const STATES = {
   ...valuesOf("scheduled waiting paused queued running retrying sleeping"),
@@ -68,8 +68,7 @@ function filtersIn(query: URLSearchParams): Filters {
 
 function useJobCounts(filters: Filters | undefined) {
   const load = partsAt<JobCounts>((paging) => to(["counts", "jobs"], { ...(filters && namedFilters(filters, nodeNowMs())), ...paging }));
-  const counts = useParts(filters && JSON.stringify(filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS);
-  return { ...counts, totals: counts.error ? undefined : counts.body?.at(-1) };
+  return useParts(filters && JSON.stringify(filters), load, COUNT_PARTS_MAX, SLOW_POLL_MS).body?.at(-1);
 }
 
 export function Jobs() {
@@ -86,11 +85,6 @@ export function Jobs() {
   );
   const { rows = [], isStale, gone } = list;
   const counts = useJobCounts(filters);
-  const again = (isReset = true): void => {
-    list.again(isReset);
-    void counts.again();
-    types.again();
-  };
   const [picked, pick] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => pick(new Set()), [key, isStale]);
   // A job whose row has gone must not stay selected.
@@ -98,45 +92,31 @@ export function Jobs() {
   useEffect(() => void (isOrphaned && pick(new Set())), [isOrphaned]);
   // The exact matches of a search are known long before the count reaches them.
   const shown = filters.search === "" || isStale ? 0 : rows.length - gone.size;
-  const isBehind = counts.totals !== undefined && !counts.totals.complete && counts.totals.total < shown;
-  const counted = counts.totals && (isBehind ? { ...counts.totals, total: shown } : counts.totals);
+  const isBehind = counts !== undefined && !counts.complete && counts.total < shown;
+  const counted = counts && (isBehind ? { ...counts, total: shown } : counts);
   const mayHaveFailed = counted?.complete && counted.finished > 0 && hasFilters(filters) && filters.status === "";
-  const failed = useJobCounts(mayHaveFailed ? { ...filters, status: "failed" } : undefined).totals;
+  const failed = useJobCounts(mayHaveFailed ? { ...filters, status: "failed" } : undefined);
   const totals = counted && { ...counted, finishedFailed: failed?.complete ? failed.finished : undefined };
   const failures = useComputed(() => failureCount(live.value)).value;
   const types = useJobTypes({ namespace: filters.namespace, job_type: filters.type, queue: filters.queue }, SLOW_POLL_MS);
-  const operations = useOperations(() => again(false));
+  const { isStill, handlers } = useFreeze();
   const create = (
     <a class="button first" href={to(["new"])} title="Shortcut: n">
       New job
     </a>
   );
   return (
-    <div class="list joblist" aria-busy={isStale && list.isLoading} onPointerMove={operations.moved} onPointerDown={operations.moved}>
-      <ListHead
-        title="Jobs"
-        says={totals && jobsHeadline(totals, filters, failures, types.body)}
-        asOfMs={counts.asOfMs ?? list.asOfMs}
-        actions={create}
-      />
+    <div class="list joblist" aria-busy={isStale && list.isLoading} {...handlers}>
+      <ListHead title="Jobs" says={totals && jobsHeadline(totals, filters, failures, types.body)} actions={create} />
       <FilterBar facets={FACETS} isStale={isStale} />
-      <Operations {...operations} />
+      <Operations isStill={isStill} />
       <QueryStatus asked={list} what="Jobs" />
       {list.isEmpty ? <None isFiltered={hasFilters(filters)} /> : null}
-      <UpdatesButton fresh={list.fresh} gone={gone.size} show={list.show} />
       {rows.length === 0 ? null : <Table jobs={rows} gone={gone} picked={picked} pick={pick} />}
       {filters.search !== "" && rows[0] !== undefined && isOneOff(rows[0]) ? <FoundChildren job={rows[0]} /> : null}
       <ShowMore list={list} />
       {picked.size === 0 || isStale ? null : (
-        <BulkBar
-          picked={picked}
-          jobs={rows}
-          isMore={list.next !== undefined || list.isLoading}
-          filters={filters}
-          pick={pick}
-          again={again}
-          begun={operations.begun}
-        />
+        <BulkBar picked={picked} jobs={rows} isMore={list.next !== undefined || list.isLoading} filters={filters} pick={pick} />
       )}
     </div>
   );

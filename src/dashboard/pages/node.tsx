@@ -1,7 +1,6 @@
 // The page for one node: its current runs, capacity and tags.
 
 import type { ComponentChildren } from "preact";
-import { useMemo } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { UNLIMITED_OFFER } from "../../definition/offers.ts";
 import { nodeActions } from "../actions/actions.ts";
@@ -39,7 +38,7 @@ export function Node() {
   const action = node.draining === null ? nodeActions.drain : nodeActions.resume;
   return (
     <>
-      <Head title={id} trail={trail} actions={<ActionButton action={action} ids={[id]} after={result.again} look="first" />}>
+      <Head title={id} trail={trail} actions={<ActionButton action={action} ids={[id]} look="first" />}>
         {id} <span>{statusText(node)}</span>
       </Head>
       <div class="two">
@@ -51,9 +50,11 @@ export function Node() {
   );
 }
 
-function statusText({ state, draining }: WorkerNode): ComponentChildren {
+function statusText({ state, draining, unreachable }: WorkerNode): ComponentChildren {
+  if (unreachable) return "is unreachable.";
   if (state === "down") return "is down.";
   if (state === "leaving") return "is finishing its runs before it leaves.";
+  if (leaderStatus.value?.leaderId === null) return "is up, but no runs start until the cluster has a leader.";
   if (draining === null) return leaderStatus.value?.paused ? "is up, but the cluster is paused." : "is accepting runs.";
   return (
     <>
@@ -64,11 +65,7 @@ function statusText({ state, draining }: WorkerNode): ComponentChildren {
 
 function CurrentRuns({ id, running }: { readonly id: string; readonly running: number }) {
   const result = useQuery<Execution[]>(`/executions?${new URLSearchParams({ node_id: id, limit: String(RUNS_MAX) }).toString()}`, POLL_MS);
-  const held = useStableList(
-    useMemo(() => latestFirst(result.body), [result.body]),
-    id,
-    runId,
-  );
+  const held = useStableList(latestFirst(result.body), runId);
   const shown = held.rows?.length ?? 0;
   return (
     <Section title={running === 0 ? "Runs on this node" : `${count(running, "run")} on this node`}>

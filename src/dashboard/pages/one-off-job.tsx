@@ -1,7 +1,7 @@
 // The page for a one-off job, which is also the page of its run. The definition is folded in below the run's details.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { JOB_PAUSED } from "../../definition/stop-waits.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { operand, typeable } from "../../base/values.ts";
@@ -34,8 +34,9 @@ import { Time } from "../ui/timestamp.tsx";
 import { EraseButton } from "../jobs/erase-dialog.tsx";
 import { Trail } from "../jobs/family.tsx";
 import { resumingAncestor } from "../../descriptions/consequences.ts";
+import { useRefreshOn } from "../app/use-query.ts";
 
-type OneOffProps = Omit<HistoryProps, "times" | "rollBack"> & { readonly graph: Graph | undefined; readonly again: () => void };
+type OneOffProps = Omit<HistoryProps, "times" | "rollBack"> & { readonly graph: Graph | undefined };
 
 /** These wait in the menu, because they don't move the run that the job has. */
 const IN_MENU = ["trigger", "delete"];
@@ -46,20 +47,18 @@ const REMOVED = {
   lost: "This job's payload and result were lost: no member had them, or the backup left them out.",
 };
 
-export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
+export function OneOffJob({ graph, ...props }: OneOffProps) {
   const { job, recent, revisions } = props;
   const { job_id: id, payload } = job;
   const query = useRun(job.execution_id);
   const run = query.body ?? recent.find(({ execution_id: each }) => each !== null && each === job.execution_id);
   const letter = useDeadLetter(job.actions?.includes("put_aside") ? id : undefined);
-  const again = (): void => [reloadJob, query.again, letter.again].forEach((reload) => reload());
   // The run is polled more often than the job, whose actions depend on it.
-  useEffect(() => (run === undefined ? undefined : reloadJob()), [run?.status, run?.detail, run?.waiting_for?.reason]);
-  useEffect(() => (letter.body === undefined ? undefined : letter.again()), [job.execution_id]);
+  useRefreshOn(run && [run.execution_id, run.status, run.detail, run.waiting_for?.reason].join());
   const actions = actionsOf(job, letter.body, run);
   return (
     <>
-      <Head title={nameOf(job)} trail={<Trail job={job} />} actions={<Buttons job={job} run={run} actions={actions} again={again} />}>
+      <Head title={nameOf(job)} trail={<Trail job={job} />} actions={<Buttons job={job} run={run} actions={actions} />}>
         <Headline {...props} run={run} graph={graph} />
       </Head>
       {job.description === "" ? null : <p class="about">{job.description}</p>}
@@ -72,14 +71,14 @@ export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
           {query.error === undefined ? null : <QueryStatus asked={query} what="Its run" />}
           {run === undefined ? null : <RunActivity run={run} />}
           {graph?.edges[0] && <DependencyGraph graph={graph} id={id} />}
-          <History {...props} run={run} again={again} />
+          <History {...props} run={run} />
         </div>
         <div>
           {job.removed === undefined ? null : <p class="why calm">{REMOVED[job.removed]}</p>}
           {job.removed === undefined && run === undefined ? <Payload value={payload} /> : null}
           {job.removed === undefined && run !== undefined ? <RunPayload run={run} payload={payload} revisions={revisions} /> : null}
           <RunResult value={run?.result} />
-          <SkippedRuns job={job} again={again} />
+          <SkippedRuns job={job} />
           <Managed name={job.managed_by} drift={revisions.body?.managed} />
           <Details job={job} run={run} expiresAt={letter.body?.expires_at} />
           <EraseButton job={job} />
@@ -92,7 +91,7 @@ export function OneOffJob({ graph, again: reloadJob, ...props }: OneOffProps) {
 
 type JobAndRun = { readonly job: Job; readonly run: Execution | undefined };
 
-function Headline({ job, run, history, recent, graph }: JobAndRun & Omit<OneOffProps, "again">): ComponentChildren {
+function Headline({ job, run, history, recent, graph }: JobAndRun & OneOffProps): ComponentChildren {
   // A job that is due again, or was deleted after an extra run, has more to say than how that run ended.
   if (run === undefined || (!isOpen(run) && ["scheduled", "waiting", "paused"].includes(job.status)) || isDeletedAfter(job, run))
     return (history.body ?? history.error) === undefined ? nameOf(job) : <JobHeadline job={job} runs={recent} graph={graph} />;
@@ -116,11 +115,11 @@ function PausedNotice({ job: { queue } }: Pick<JobAndRun, "job">) {
   );
 }
 
-type ButtonsProps = JobAndRun & { readonly actions: readonly Action[]; readonly again: () => void };
+type ButtonsProps = JobAndRun & { readonly actions: readonly Action[] };
 
-function Buttons({ job, run, actions, again }: ButtonsProps) {
+function Buttons({ job, run, actions }: ButtonsProps) {
   const isLive = run !== undefined && isOpen(run);
-  const shared = { spaces: job.namespace, after: again, over: useJustEnded(isLive) };
+  const shared = { spaces: job.namespace, over: useJustEnded(isLive) };
   // Running a child again by itself would leave its parent failed.
   const { body: above } = useDeadLetter(resumingAncestor(job));
   const resume = above && !above.payload_changed ? redrivesOf(above)[0] : undefined;
@@ -155,7 +154,7 @@ function Buttons({ job, run, actions, again }: ButtonsProps) {
           </a>
         ) : null}
         {inMenu("trigger")}
-        {job.actions?.includes("trigger") ? <OneRunButtons job={job} again={again} /> : null}
+        {job.actions?.includes("trigger") ? <OneRunButtons job={job} /> : null}
         <a href={to(["new"], { like: job.job_id })}>Copy to a new job</a>
         {inMenu("delete")}
       </Menu>
@@ -164,18 +163,14 @@ function Buttons({ job, run, actions, again }: ButtonsProps) {
 }
 
 /** Most one-off jobs are created once and run once, and the rest of the page already says so. */
-function History({ run, again, ...props }: JobAndRun & Omit<OneOffProps, "graph">) {
+function History({ run, ...props }: JobAndRun & Omit<OneOffProps, "graph">) {
   const { job, recent, revisions } = props;
   const [target, rollBack] = useState<number>();
-  const close = (): void => {
-    rollBack(undefined);
-    again();
-  };
   if (run !== undefined && recent.length < 2 && (revisions.body?.revisions.length ?? 0) < 2) return null;
   return (
     <>
       <Timeline {...props} times={undefined} rollBack={rollBack} above={run} />
-      {target === undefined ? null : <Rollback job={job} to={target} close={close} />}
+      {target === undefined ? null : <Rollback job={job} to={target} close={() => rollBack(undefined)} />}
     </>
   );
 }

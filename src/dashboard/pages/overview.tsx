@@ -1,12 +1,11 @@
 // The Overview page: health headline, live statistics, activity chart, failing jobs, job types, upcoming runs and nodes.
 
-import { useEffect, useRef, useState } from "preact/hooks";
 import { deadLetterActions } from "../actions/dead-letter-actions.ts";
-import { useQuery } from "../app/use-query.ts";
-import { JOBS_MAX, sortByFailure, findUnhandled } from "../overview/failing-jobs.ts";
+import { useQuery, type QueryResult } from "../app/use-query.ts";
+import { FAILING_POLL_MS, JOBS_MAX, sortByFailure, useFailing } from "../overview/failing-jobs.ts";
 import { failureCount, failedRuns, failingSince, failureSummary, streakOf } from "../overview/failing-jobs.ts";
 import type { FailingJob } from "../overview/failing-jobs.ts";
-import { useFrozenRows, useFreeze } from "../app/stable-list.ts";
+import { useFreeze, useStableList, type StableList } from "../app/stable-list.ts";
 import { lastRun } from "../jobs/last-run.ts";
 import { areStatsForbidden, live, nowMs, leaderStatus } from "../app/live-stats.ts";
 import { ActionButton } from "../actions/buttons.tsx";
@@ -15,13 +14,13 @@ import { Command } from "../ui/copy-command.tsx";
 import { JobSample, peakMinutes } from "../overview/job-sample.tsx";
 import { ExpiringCertificates } from "../cluster/certificates.tsx";
 import { Errors } from "../runs/error-groups.tsx";
-import { Empty, Head, Section } from "../ui/page-layout.tsx";
+import { Empty, Head, QueryStatus, Section } from "../ui/page-layout.tsx";
 import { LastLine } from "../runs/last-line.tsx";
 import { BarDetails } from "../overview/bar-details.tsx";
 import { LastNight } from "../overview/last-night.tsx";
 import type { BarNote } from "../ui/time-axis.tsx";
 import { NeverDue } from "../overview/never-due.tsx";
-import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
+import { ActivityChart, FORECAST_POLL_MS, useActivityChart } from "../overview/activity-chart.tsx";
 import { NodeState } from "../cluster/node-status.tsx";
 import { Slots } from "../cluster/slots.tsx";
 import { State } from "../ui/status-badge.tsx";
@@ -32,7 +31,7 @@ import { headlineOf, needsYou } from "../overview/headline.ts";
 import { NoNode, Sentences } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { byName } from "../ui/row-order.ts";
-import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, ListedJob, Live, WorkerNode } from "../app/types.ts";
+import type { Alert, Cluster, DeadErrors, Execution, Forecast, ListedCalendar, Live, WorkerNode } from "../app/types.ts";
 import { LATE_MS } from "../overview/health.ts";
 import { count, duration } from "../../descriptions/humanize.ts";
 import { nameOf, withNames } from "../app/job-names.ts";
@@ -41,16 +40,17 @@ import type { JobTypeSummary } from "../../client/types.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { Retrying, TypeTable, useJobTypes } from "../jobs/type-table.tsx";
+import { runId } from "../runs/run-table.tsx";
+import { HANDLED } from "../runs/dead-letters.ts";
 
 /** Runs shorter than this are left off the chart, because they would keep shifting the layout. */
 const LONG_MS = 30_000;
-const FAILING_POLL_MS = 10_000;
 const CLUSTER_POLL_MS = 60_000;
 
 export function Overview() {
   const chart = useActivityChart("1h");
   const running = useQuery<Execution[]>("/executions?status=running&limit=100");
-  const { found, again } = useFailing();
+  const found = useFailing();
   const needsErrors = areStatsForbidden.value || failureCount(live.value) > JOBS_MAX;
   const errors = useQuery<DeadErrors>(needsErrors ? "/dead-letters/errors?by=type&child=false" : undefined, FAILING_POLL_MS);
   const failures = areStatsForbidden.value ? errors.body?.matching : failureCount(live.value);
@@ -58,28 +58,29 @@ export function Overview() {
   const cluster = useQuery<Cluster>("/cluster", CLUSTER_POLL_MS);
   const calendars = useQuery<ListedCalendar[]>("/calendars", CLUSTER_POLL_MS);
   const types = useJobTypes();
-  const { isStill, box, moved } = useFreeze();
-  const typeRows = useFrozenRows(types.body, isStill, ({ job_type: type }) => type) ?? [];
+  const { isStill, handlers } = useFreeze();
+  const { rows: typeRows = [] } = useStableList(types.body, ({ job_type: type }) => type, { isStill });
   const isRetrying = typeRows.some(({ retrying }) => retrying > 0);
-  const hasTypes = areStatsForbidden.value || (types.body ?? types.error) !== undefined;
   const long = running.body?.filter((run) => nowMs.value - Date.parse(run.start_time ?? run.scheduled_at) > LONG_MS);
-  const lanes = useFrozenRows(long, isStill, ({ execution_id: id }) => id ?? "") ?? [];
-  const failing = useFrozenRows(found && sortByFailure(found), isStill, ({ job_id: id }) => id);
-  const kinds = useFrozenRows(errors.body?.errors, isStill, ({ job_type: type, pattern }) => `${type} ${pattern}`);
-  const alertRows = useFrozenRows(alerts.body, isStill, ({ job_id: id }) => id) ?? [];
+  const { rows: lanes = [] } = useStableList(long, runId, { isStill });
+  const failing = useStableList(found.body && sortByFailure(found.body), ({ job_id: id }) => id, { isStill });
+  const { rows: kinds } = useStableList(errors.body?.errors, ({ job_type: type, pattern }) => `${type} ${pattern}`, { isStill });
+  const { rows: alertRows = [] } = useStableList(alerts.body, ({ job_id: id }) => id, { isStill });
+  // The sections appear together, so that none of them pushes another down.
+  const isLoading = [found, running, ...(areStatsForbidden.value ? [] : [types])].some(({ body, error }) => (body ?? error) === undefined);
   return (
-    <div ref={box} class="overview" onPointerMove={moved} onPointerDown={moved}>
+    <div class="overview" {...handlers}>
       <Headline failures={failures} types={types.body} />
       {live.value?.jobs === 0 && typeRows.length === 0 ? <FirstSteps /> : <LastNight />}
       {areStatsForbidden.value ? (
         <Empty>The activity chart needs the permission cluster:read.</Empty>
       ) : (
         <div class="activity">
-          <ActivityChart {...chart} running={lanes} notes={(failing ?? []).map(failureNote)} opens />
+          <ActivityChart {...chart} running={lanes} notes={(failing.rows ?? []).map(failureNote)} opens />
           <BarDetails scale={chart.scale} steps={chart.steps} />
         </div>
       )}
-      {failing === undefined || long === undefined || !hasTypes ? null : (
+      {isLoading ? null : (
         <>
           <Undelivered alerts={alertRows} />
           <ExpiringCertificates cluster={cluster.body} />
@@ -87,15 +88,16 @@ export function Overview() {
           <NoNode found={live.value?.no_node} />
           <Retrying types={typeRows} />
           {kinds === undefined || (failures ?? 0) <= JOBS_MAX ? (
-            isRetrying && failing.length === 0 ? null : (
-              <NeedsYou failing={failing} again={again} />
+            isRetrying && failing.rows?.length === 0 ? null : (
+              <NeedsYou {...failing} found={found} />
             )
           ) : (
             <FailuresByError errors={kinds} />
           )}
+          {types.error === undefined ? null : <QueryStatus asked={types} what="Job types" />}
           <Types types={typeRows} />
           <div class="two">
-            {areStatsForbidden.value ? <Running running={running.body ?? []} /> : <Upcoming forecast={chart.forecast} />}
+            {areStatsForbidden.value ? <Running query={running} /> : <Upcoming query={chart.forecast} />}
             <Nodes />
           </div>
         </>
@@ -191,28 +193,6 @@ function Facts({ now }: { readonly now: Live }) {
   );
 }
 
-export function useFailing() {
-  const [found, setFound] = useState<readonly FailingJob[] | undefined>(undefined);
-  const [pulse, again] = useState(0);
-  const failing = failureCount(live.value);
-  const seen = useRef(pulse);
-  useEffect(() => {
-    const stop = new AbortController();
-    // Bypass the cache after the user's own action, so they see its result.
-    const isOwn = seen.current !== pulse;
-    seen.current = pulse;
-    // If a request fails, keep the current list; the connection banner reports network errors.
-    const poll = (maxAgeS: number): void => void findUnhandled(stop.signal, maxAgeS).then(setFound, () => undefined);
-    poll(isOwn ? 0 : 1);
-    const timer = setInterval(() => document.hidden || poll(8), FAILING_POLL_MS);
-    return () => {
-      stop.abort();
-      clearInterval(timer);
-    };
-  }, [failing, pulse]);
-  return { found, again: () => again((n) => n + 1) };
-}
-
 const toFailures = (
   <a class="soft" href={to(["failures"])}>
     Review failures
@@ -228,27 +208,29 @@ function FailuresByError({ errors }: { readonly errors: Readonly<DeadErrors["err
   );
 }
 
-function NeedsYou({ failing, again }: { readonly failing: readonly ListedJob[]; readonly again: () => void }) {
-  if (failing.length === 0) {
-    if (live.value?.jobs === 0 || live.value?.no_node !== undefined) return null;
+function NeedsYou({ rows = [], gone, found }: StableList<FailingJob> & { readonly found: QueryResult<readonly FailingJob[]> }) {
+  if (rows.length === 0) {
+    if (found.body?.length === 0 && (live.value?.jobs === 0 || live.value?.no_node !== undefined)) return null;
+    const none = "Nothing right now. A job appears here when its latest run fails or has an unknown outcome.";
     return (
       <Section title="Needs you">
-        <Empty>Nothing right now. A job appears here when its latest run fails or has an unknown outcome.</Empty>
+        <QueryStatus asked={found} what="Failures" />
+        {found.body === undefined ? null : <Empty>{found.body.length === 0 ? none : toFailures}</Empty>}
       </Section>
     );
   }
   return (
     <Section title="Needs you" note="Latest run failed, or its outcome is unknown" more={toFailures}>
       <DataTable class="stack" descending="When" names={["State", "Job", "What happened", "Last 24 runs", "When", "Next run"]} hasActions>
-        {failing.map((job) => (
-          <FailingRow key={job.job_id} job={job} again={again} />
+        {rows.map((job) => (
+          <FailingRow key={job.job_id} job={job} isGone={gone.has(job.job_id)} />
         ))}
       </DataTable>
     </Section>
   );
 }
 
-function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: () => void }) {
+function FailingRow({ job, isGone }: { readonly job: FailingJob; readonly isGone: boolean }) {
   const { job_id: id, recent = [], next_run: next, letter } = job;
   const { newest } = failedRuns(job);
   const what = withNames(failureSummary(job));
@@ -256,10 +238,8 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
   const run = to(["executions", newest?.execution_id ?? ""]);
   const { redrive } = deadLetterActions(new Map());
   return (
-    <tr>
-      <td class="fit">
-        <State state={newest?.status ?? lastRun(job).state} />
-      </td>
+    <tr class={isGone ? "gone" : ""}>
+      <td class="fit">{isGone ? "Out of date" : <State state={newest?.status ?? lastRun(job).state} />}</td>
       <td class="name">
         <JobName {...job} />
       </td>
@@ -282,7 +262,14 @@ function FailingRow({ job, again }: { readonly job: FailingJob; readonly again: 
               Review
             </a>
           ) : (
-            <ActionButton action={redrive} ids={[id]} spaces={job.namespace} after={again} look="small" label="Run again" />
+            <ActionButton
+              action={redrive}
+              ids={[id]}
+              spaces={job.namespace}
+              look="small"
+              label="Run again"
+              over={isGone ? HANDLED : undefined}
+            />
           )}
         </span>
       </td>
@@ -312,7 +299,7 @@ function Types({ types }: { readonly types: readonly JobTypeSummary[] }) {
 const RUNNING_MAX = 8;
 
 /** Lists the runs in progress. For users who can't view statistics, this section replaces the list of upcoming runs. */
-function Running({ running }: { readonly running: readonly Execution[] }) {
+function Running({ query }: { readonly query: QueryResult<Execution[]> }) {
   return (
     <Section
       title="Running"
@@ -322,9 +309,10 @@ function Running({ running }: { readonly running: readonly Execution[] }) {
         </a>
       }
     >
-      {running.length === 0 ? <Empty>Nothing is running.</Empty> : null}
+      <QueryStatus asked={query} what="Runs" />
+      {query.body?.length === 0 ? <Empty>Nothing is running.</Empty> : null}
       <ul class="times">
-        {running.slice(0, RUNNING_MAX).map(({ execution_id: id, job_id: job, start_time: start }) => (
+        {query.body?.slice(0, RUNNING_MAX).map(({ execution_id: id, job_id: job, start_time: start }) => (
           <li key={id}>
             <a class="job" href={to(["executions", id ?? ""])}>
               {nameOf(job)}
@@ -343,7 +331,8 @@ const SOON = 3;
 const PEAKS = 3;
 
 /** Lists the next few minutes that have runs, and the busiest minutes in the chart's range. */
-function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
+function Upcoming({ query }: { readonly query: QueryResult<Forecast> }) {
+  const { body: forecast } = query;
   const minuteMs = Math.floor(nowMs.value / 60_000) * 60_000;
   const steps = peakMinutes(
     (forecast?.steps ?? []).filter(({ at }) => Date.parse(at) > nowMs.value),
@@ -352,7 +341,11 @@ function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
   const untilMs = Date.parse(steps[SOON - 1]?.at ?? steps.at(-1)?.at ?? new Date(minuteMs).toISOString()) + 60_000;
   // The API lists job names only for the busiest minutes of the requested range. To get the names of the jobs that are due soon, make a
   // second request for a short range.
-  const soon = useQuery<Forecast>(steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`, 0, true);
+  const soon = useQuery<Forecast>(
+    steps.length === 0 ? undefined : `/forecast?to=${new Date(untilMs).toISOString()}`,
+    FORECAST_POLL_MS,
+    true,
+  );
   const named = new Map([...(forecast?.busiest ?? []), ...(soon.body?.busiest ?? [])].map((each) => [each.at, each.jobs]));
   const near = steps.slice(0, SOON);
   const isNear = (at: string): boolean => near.some((step) => step.at === at);
@@ -368,6 +361,7 @@ function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
         </a>
       }
     >
+      <QueryStatus asked={query} what="The forecast" />
       {forecast !== undefined && rows.length === 0 ? <Empty>Nothing is due in the period shown.</Empty> : null}
       {rows.length === 0 ? null : (
         <DataTable class="coming" ascending="Due" names={["Due", "From now", "Starts", "Including"]} numbers={["Starts"]}>
@@ -394,7 +388,7 @@ function Upcoming({ forecast }: { readonly forecast: Forecast | undefined }) {
 }
 
 function Nodes() {
-  const { body: nodes } = useQuery<WorkerNode[]>("/nodes");
+  const query = useQuery<WorkerNode[]>("/nodes");
   return (
     <Section
       title="Nodes"
@@ -404,8 +398,9 @@ function Nodes() {
         </a>
       }
     >
+      <QueryStatus asked={query} what="Nodes" />
       <DataTable ascending="Node" names={["State", "Node", "Slots", "Busy"]} numbers={["Busy"]}>
-        {byName(nodes ?? [], ({ node_id: id }) => id).map((node) => {
+        {byName(query.body ?? [], ({ node_id: id }) => id).map((node) => {
           const { node_id: id, slots, running } = node;
           return (
             <tr key={id}>

@@ -28,12 +28,12 @@ export function People() {
     <>
       {canGrant ? (
         <DialogButton label="Add a user" look="first">
-          {(close) => <AddUser after={users.again} close={close} />}
+          {(close) => <AddUser close={close} />}
         </DialogButton>
       ) : null}
       {canGrant || (me.value?.via === "login" && me.value.company !== true) ? (
         <DialogButton label="Add a token" look={canGrant ? "" : "first"}>
-          {(close) => <AddToken after={tokens.again} close={close} />}
+          {(close) => <AddToken close={close} />}
         </DialogButton>
       ) : null}
     </>
@@ -47,15 +47,15 @@ export function People() {
         <Section title="Users">
           <QueryStatus asked={users} what="Users" />
           {users.body?.length === 0 ? <Empty>Add a user for each person, so that nobody has to share the admin token.</Empty> : null}
-          {users.body === undefined || users.body.length === 0 ? null : <Users users={users.body} again={users.again} />}
+          {users.body === undefined || users.body.length === 0 ? null : <Users users={users.body} />}
         </Section>
       ) : null}
       <Section title="Tokens" note={canGrant ? "For programs and users' own scripts" : "Your own, for scripts and programs"}>
         <QueryStatus asked={tokens} what="Tokens" />
         {tokens.body?.length === 0 ? <Empty>Give each program its own token, with only the access it needs.</Empty> : null}
-        {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} again={tokens.again} />}
+        {tokens.body === undefined || tokens.body.length === 0 ? null : <Tokens tokens={tokens.body} />}
       </Section>
-      {canGrant && hasOidc ? <Groups after={users.again} /> : null}
+      {canGrant && hasOidc ? <Groups /> : null}
       <Namespaces />
       <details class="commands">
         <summary>CLI commands</summary>
@@ -102,12 +102,12 @@ function GrantList({ grants }: { readonly grants: readonly string[] }) {
   );
 }
 
-function Users({ users, again }: { readonly users: readonly User[]; readonly again: () => void }) {
+function Users({ users }: { readonly users: readonly User[] }) {
   return (
     <DataTable class="stack people" ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions>
       {users.map((user) => {
         const { set, code, remove } = userActions(user);
-        const shared = { ids: [user.name], after: again, look: "small", over: whyCannotGrant(rights.value, user.grants) };
+        const shared = { ids: [user.name], look: "small", over: whyCannotGrant(rights.value, user.grants) };
         return (
           <tr key={user.name}>
             <td class="fit">
@@ -139,7 +139,7 @@ function Users({ users, again }: { readonly users: readonly User[]; readonly aga
   );
 }
 
-function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; readonly again: () => void }) {
+function Tokens({ tokens }: { readonly tokens: readonly AccessToken[] }) {
   const own = me.value?.name;
   return (
     <DataTable class="stack people" ascending="Token" names={["State", "Token", "Permissions", "Created", "Expires"]} hasActions>
@@ -164,7 +164,6 @@ function Tokens({ tokens, again }: { readonly tokens: readonly AccessToken[]; re
               <ActionButton
                 action={deleteTokenAction(token, own)}
                 ids={[token.name]}
-                after={again}
                 look="small"
                 over={token.owner === own ? undefined : whyCannotGrant(rights.value, token.owner === null ? token.grants : [])}
               />

@@ -12,7 +12,6 @@ import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Head, QueryStatus } from "../ui/page-layout.tsx";
 import { PauseDetails } from "../cluster/pause-banner.tsx";
-import { UpdatesButton } from "../runs/run-table.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { describeRate, describeReasons, hasOwnersLimits, reasonsIn, waitingIn } from "../cluster/queues.ts";
@@ -26,15 +25,14 @@ const nameOf = ({ name }: Queue): string => name;
 
 export function Queues() {
   const result = useQuery<Queue[]>(`/queues?limit=${QUEUES_MAX}`, POLL_MS);
-  const { rows = [], fresh, gone, show } = useStableList(result.body, "", nameOf);
+  const { rows = [], gone } = useStableList(result.body, nameOf);
   return (
     <>
       <Head title="Queues">
         {result.status === 403 ? "Queues." : result.body === undefined ? "Loading…" : headline(result.body, result.next !== undefined)}
       </Head>
       <QueryStatus asked={result} what="Queues" />
-      <UpdatesButton fresh={fresh} gone={gone.size} show={show} />
-      {rows.length === 0 ? null : <Table queues={rows} gone={gone} again={result.again} />}
+      {rows.length === 0 ? null : <Table queues={rows} gone={gone} />}
       {result.next === undefined ? null : <p class="more soft">Showing the first {QUEUES_MAX} by name.</p>}
       <details class="commands">
         <summary>CLI commands</summary>
@@ -81,9 +79,9 @@ function headline(queues: readonly Queue[], isMore: boolean) {
   );
 }
 
-type TableProps = { readonly queues: readonly Queue[]; readonly gone: ReadonlySet<string>; readonly again: () => void };
+type TableProps = { readonly queues: readonly Queue[]; readonly gone: ReadonlySet<string> };
 
-function Table({ queues, gone, again }: TableProps) {
+function Table({ queues, gone }: TableProps) {
   return (
     <section>
       <DataTable
@@ -94,7 +92,7 @@ function Table({ queues, gone, again }: TableProps) {
         hasActions
       >
         {queues.map((queue) => (
-          <Row key={queue.name} queue={queue} isGone={gone.has(queue.name)} again={again} />
+          <Row key={queue.name} queue={queue} isGone={gone.has(queue.name)} />
         ))}
       </DataTable>
     </section>
@@ -107,13 +105,13 @@ function stateOf({ paused, waiting, running }: Queue): { readonly state: string;
   return running > 0 ? { state: "running", word: "Running" } : { state: "scheduled", word: "Idle" };
 }
 
-type RowProps = { readonly queue: Queue; readonly isGone: boolean; readonly again: () => void };
+type RowProps = { readonly queue: Queue; readonly isGone: boolean };
 
-function Row({ queue, isGone, again }: RowProps) {
+function Row({ queue, isGone }: RowProps) {
   const { name, weight, running, waiting, max_concurrent: max, rate_limit: rate, paused, oldest_due_at: oldest } = queue;
   const ids = [name];
   const isOperator = rights.value.may("settings:write", ALL_NAMESPACES);
-  const button = { ids, after: again, look: "small", spaces: ownerOf(name) ?? ALL_NAMESPACES };
+  const button = { ids, look: "small", spaces: ownerOf(name) ?? ALL_NAMESPACES };
   const isOperatorsPause = !isOperator && (queue.operator ?? queue).paused !== null;
   return (
     <tr class={isGone ? "gone" : ""}>

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { secretActions, trimSecret } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
-import { change } from "../app/api.ts";
+import { askPages, change } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
@@ -20,7 +20,7 @@ import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { DialogButton } from "../ui/form-dialog.tsx";
-import { usePages } from "../app/use-pages.ts";
+import { useLoader } from "../app/use-query.ts";
 
 const PAGE = 1000;
 const COUNTED_MAX = 50_000;
@@ -29,12 +29,13 @@ const DEFAULT = "default";
 export function Secrets() {
   const space = currentRoute.value.query.get("namespace") ?? "";
   const only = space === "" ? "" : `&namespace=${encodeURIComponent(space)}`;
-  const result = usePages<Secret>(`/secrets?limit=${PAGE}${only}`, COUNTED_MAX);
+  const path = `/secrets?limit=${PAGE}${only}`;
+  const result = useLoader(path, (options) => askPages<Secret>(path, { ...options, most: COUNTED_MAX }));
   const { body: secrets } = result;
   const spaces = new Set(secrets?.map(({ namespace }) => namespace));
   const add = (
     <DialogButton label="Set a secret" look="first">
-      {(close) => <AddSecret after={result.again} close={close} />}
+      {(close) => <AddSecret close={close} />}
     </DialogButton>
   );
   return (
@@ -49,7 +50,7 @@ export function Secrets() {
       )}
       <QueryStatus asked={result} what="Secrets" />
       {secrets?.length === 0 ? <Empty>Jobs refer to passwords and keys by name, so responses and output never show them.</Empty> : null}
-      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets.slice(0, PAGE)} again={result.again} />}
+      {secrets === undefined || secrets.length === 0 ? null : <Table secrets={secrets.slice(0, PAGE)} />}
       {(secrets?.length ?? 0) <= PAGE ? null : <p class="more soft">Showing the first {PAGE}. Choose a namespace to narrow the list.</p>}
       <details class="commands">
         <summary>CLI commands</summary>
@@ -79,7 +80,7 @@ function headline(secrets: readonly Secret[], isMore: boolean, where: string) {
   );
 }
 
-function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readonly again: () => void }) {
+function Table({ secrets }: { readonly secrets: readonly Secret[] }) {
   return (
     <section>
       <DataTable
@@ -92,7 +93,7 @@ function Table({ secrets, again }: { readonly secrets: readonly Secret[]; readon
         {secrets.map((secret) => {
           const { name, namespace, readable, updated_at: at, updated_by: by, revision } = secret;
           const { replace, remove } = secretActions(secret);
-          const shared = { ids: [name], spaces: namespace, after: again, look: "small" };
+          const shared = { ids: [name], spaces: namespace, look: "small" };
           return (
             <tr key={`${namespace}/${name}`}>
               <td class="fit">{readable ? <State state="up" word="Ready" /> : <State state="failed" word="Unreadable" />}</td>

@@ -1,8 +1,7 @@
 // The wall display: a large version of the overview. It runs unattended, so stale data is replaced with a warning.
 
 import { signedOut } from "../app/api.ts";
-import { moment } from "../format/timestamps.ts";
-import { heardAtMs, areStatsForbidden, live, lostSinceMs, nowMs } from "../app/live-stats.ts";
+import { areStatsForbidden, live } from "../app/live-stats.ts";
 import { Head } from "../ui/page-layout.tsx";
 import { LastNight } from "../overview/last-night.tsx";
 import { ActivityChart, useActivityChart } from "../overview/activity-chart.tsx";
@@ -11,34 +10,29 @@ import { headlineOf } from "../overview/headline.ts";
 import { Sentences } from "../overview/health-headline.tsx";
 import { to } from "../app/router.ts";
 import { me } from "../app/session.ts";
-import { zone, zoneLabel } from "../app/preferences.ts";
-import { useFailing } from "./overview.tsx";
+import { zoneLabel } from "../app/preferences.ts";
+import { staleness } from "../app/freshness.ts";
+import { notLiveText } from "../app/freshness-banner.tsx";
 import { nameOf } from "../app/job-names.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { useJobTypes } from "../jobs/type-table.tsx";
-import { failureCount, JOBS_MAX } from "../overview/failing-jobs.ts";
+import { failureCount, JOBS_MAX, useFailing } from "../overview/failing-jobs.ts";
 import { typeName } from "../jobs/type-rows.ts";
-
-/** Returns a warning if the data is stale, or undefined while it is live. */
-function staleness() {
-  if (!signedOut.value && lostSinceMs.value === undefined) return undefined;
-  return (
-    <>
-      <b class="failed">Not live since {moment(heardAtMs(), nowMs.value, zone.value)}.</b>{" "}
-      <span>{signedOut.value ? "The session has ended. Log in again." : `${me.value?.node_id} isn't responding. Retrying…`}</span>
-    </>
-  );
-}
 
 export function Wall() {
   const ribbon = useActivityChart("24h");
-  const { found } = useFailing();
+  const { body: found } = useFailing();
   const { body: types } = useJobTypes();
   // Ten jobs with generated ids say less than their types do.
   const failed = types?.filter((each) => each.failed > 0).sort((a, b) => b.failed - a.failed) ?? [];
   const isByType = failureCount(live.value) > JOBS_MAX && failed.some(({ job_type: type }) => !BUILT_IN_TYPES.has(type));
   const names = isByType ? failed.map((each) => `${typeName(each.job_type)} (${each.failed.toLocaleString("en")})`) : found?.map(nameOf);
-  const stale = staleness();
+  const cut = staleness.value?.isCutOff ? staleness.value : undefined;
+  const stale = cut && (
+    <>
+      <b class="failed">{notLiveText(cut)}</b> <span>{cut.fault}</span>
+    </>
+  );
   const now = live.value;
   const waiting = areStatsForbidden.value ? "The wall needs the permission cluster:read." : "Loading…";
   const ends = me.value?.expires_at;

@@ -17,9 +17,9 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
   const { job_id: id, execution_id: execution } = letter;
   const job = `/jobs/${encodeURIComponent(id)}`;
   const run = useQuery<Execution>(execution === null ? undefined : `/executions/${encodeURIComponent(execution)}`, 0);
-  const definition = useQuery<Job>(job, 0);
-  const good = useQuery<Execution[]>(`${job}/executions?status=completed&limit=1`, 0);
-  const graph = useQuery<Graph>(`${job}/graph`, 0);
+  const definition = useQuery<Job>(job);
+  const good = useQuery<Execution[]>(`${job}/executions?status=completed&limit=1`);
+  const graph = useQuery<Graph>(`${job}/graph`);
   const { body: ended } = run;
   const payload = definition.body?.payload;
   const rows: readonly FactRow[] = [

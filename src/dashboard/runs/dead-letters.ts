@@ -11,11 +11,12 @@ import { count } from "../../descriptions/humanize.ts";
 
 export type LetterFilters = Readonly<Record<string, string>>;
 
+export const HANDLED = "This failure was already handled, or the job has recovered";
 const SELECT_MAX = 10_000;
 const PAGE = 1_000;
 
 export async function fetchDeadLetters(filters: LetterFilters): Promise<readonly DeadLetter[]> {
-  const { body } = await askPages<DeadLetter>(to(["dead-letters"], { ...filters, limit: PAGE }), { most: SELECT_MAX });
+  const { body } = await askPages<DeadLetter>(to(["dead-letters"], { ...filters, limit: PAGE }), { most: SELECT_MAX, isDecisive: true });
   return body.slice(0, SELECT_MAX);
 }
 

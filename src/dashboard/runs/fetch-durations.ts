@@ -24,6 +24,5 @@ export function useTimedJobs(ids: readonly string[], pollMs = POLL_MS): Readonly
 function useBatch(ids: readonly string[], batch: number, pollMs: number): readonly ListedJob[] {
   const own = ids.slice(batch * IDS_IN_REQUEST, (batch + 1) * IDS_IN_REQUEST).map(encodeURIComponent);
   const path = own.length === 0 ? undefined : `/jobs?job_ids=${own.join()}&recent=${USUAL_RUNS}&limit=${IDS_IN_REQUEST}`;
-  const { body = [] } = useQuery<ListedJob[]>(path, pollMs, true);
-  return path === undefined ? [] : body;
+  return useQuery<ListedJob[]>(path, pollMs, true).body ?? [];
 }

@@ -1,7 +1,7 @@
 // Fetches the runs with a given status in a time range. The API can only filter by due time, but it returns runs in order of end time,
 // newest first. Paging can therefore stop at the first run that ended before the range began.
 
-import { askPages, allowCached } from "../app/api.ts";
+import { askPages, type FetchOptions } from "../app/api.ts";
 import { endedMs, type NightHours } from "../overview/night-totals.ts";
 import type { Execution } from "../app/types.ts";
 
@@ -14,17 +14,12 @@ const PAGE_MAX = 500;
 export const iso = (atMs: number): string => new Date(atMs).toISOString();
 
 type RunsResult = { readonly runs: readonly Execution[]; readonly isWhole: boolean };
-type SearchOptions = { readonly most: number; readonly maxAgeS: number; readonly signal: AbortSignal };
 
 /** The result may include runs that ended outside the range. */
-export async function runsAround(
-  status: string,
-  { fromMs, toMs }: NightHours,
-  { most, maxAgeS, signal }: SearchOptions,
-): Promise<RunsResult> {
+export async function runsAround(status: string, { fromMs, toMs }: NightHours, most: number, options: FetchOptions): Promise<RunsResult> {
   const path = `/executions?status=${status}&from=${iso(fromMs - DUE_BEFORE_MS)}&to=${iso(toMs)}`;
   const pagePath = (page: number): string => `${path}&limit=${page === 0 ? 50 : Math.min(most, PAGE_MAX)}`;
   const isEnough = (runs: readonly Execution[]): boolean => runs.some((run) => run.end_time !== null && endedMs(run) < fromMs);
-  const { body, next } = await askPages(pagePath, { signal, ...allowCached(maxAgeS), most, pagesMax: PAGES_MAX, isEnough });
+  const { body, next } = await askPages(pagePath, { ...options, most, pagesMax: PAGES_MAX, isEnough });
   return { runs: body, isWhole: next === undefined };
 }

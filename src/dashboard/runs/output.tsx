@@ -1,7 +1,7 @@
 // Streams an execution's output, grouped by attempt. The node resends all retained output on every connection.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { Problem, errorMessage, fetchApi } from "../app/api.ts";
+import { Problem, errorMessage, fetchApi, readUrl } from "../app/api.ts";
 import { erasureCount } from "../app/live-stats.ts";
 import { to } from "../app/router.ts";
 import type { Execution } from "../app/types.ts";
@@ -36,7 +36,7 @@ function useOutput(path: string): Output {
       setOutput({ ...kept, error: `The output can't be shown: ${errorMessage(error)}.` });
     };
     const open = (): void => {
-      stream = new EventSource(`/api/v1${path}?follow=true`);
+      stream = new EventSource(readUrl(`${path}?follow=true`));
       stream.addEventListener("open", () => ([kept, batch] = [EMPTY, []]));
       stream.addEventListener("output", ({ data }: MessageEvent<string>) => {
         if (batch.push(JSON.parse(data) as OutputPiece) === 1) timer = setTimeout(() => flush(false), BATCH_MS);
@@ -95,7 +95,7 @@ export function Outputs({ run }: { readonly run: Execution }) {
           ))}
         </select>
       )}
-      <a href={`/api/v1${path}`} download={`${run.execution_id}.txt`}>
+      <a href={readUrl(path)} download={`${run.execution_id}.txt`}>
         Download
       </a>
     </LogViewer>

@@ -19,19 +19,6 @@ import { withNames } from "../app/job-names.ts";
 
 export const runId = ({ execution_id: id, job_id: job, scheduled_at: due }: Execution): string => id ?? `${job} ${due}`;
 
-export function UpdatesButton({ fresh, gone = 0, show }: { readonly fresh: number; readonly gone?: number; readonly show: () => void }) {
-  if (fresh + gone === 0) return null;
-  return (
-    <p class="fresh">
-      <button type="button" onClick={show}>
-        {fresh > 0 ? `${fresh} new` : ""}
-        {fresh > 0 && gone > 0 ? ", " : ""}
-        {gone > 0 ? `${gone} out of date` : ""}
-      </button>
-    </p>
-  );
-}
-
 type RunTableProps = {
   readonly held: StableList<Execution>;
   /** The column that the rows are already sorted by. */
@@ -39,38 +26,33 @@ type RunTableProps = {
   readonly timesOf?: (jobId: string) => readonly TimedRun[] | undefined;
 };
 
-export function RunTable({ held: { rows = [], fresh, gone, show }, by, timesOf }: RunTableProps) {
-  // Finished runs routinely drop off the end of the list. So a row that is missing from the new data is stale only if it was unfinished.
-  const stale = rows.filter((run) => isOpen(run) && gone.has(runId(run)));
+export function RunTable({ held: { rows = [], gone }, by, timesOf }: RunTableProps) {
   const shared = { rows, hasEnd: by === "Ended" || by === "Took" };
   return (
-    <>
-      <UpdatesButton fresh={fresh} gone={stale.length} show={show} />
-      <table class="stack runs">
-        <thead>
-          <tr>
-            <th>Job</th>
-            <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
-            <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
-            {shared.hasEnd ? <th aria-sort={by === "Ended" ? "descending" : undefined}>Ended</th> : null}
-            {shared.hasEnd ? (
-              <SortHeader column="took" look="num" isLargestFirst>
-                Took
-              </SortHeader>
-            ) : (
-              <th class="num">Took</th>
-            )}
-            <th class="minor">Node</th>
-            <th>Details</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((run) => (
-            <Row key={runId(run)} {...shared} run={run} times={timesOf?.(run.job_id)} isGone={stale.includes(run)} />
-          ))}
-        </tbody>
-      </table>
-    </>
+    <table class="stack runs">
+      <thead>
+        <tr>
+          <th>Job</th>
+          <th aria-sort={by === "State" ? "ascending" : undefined}>State</th>
+          <th aria-sort={by === "Due" ? "descending" : undefined}>Due</th>
+          {shared.hasEnd ? <th aria-sort={by === "Ended" ? "descending" : undefined}>Ended</th> : null}
+          {shared.hasEnd ? (
+            <SortHeader column="took" look="num" isLargestFirst>
+              Took
+            </SortHeader>
+          ) : (
+            <th class="num">Took</th>
+          )}
+          <th class="minor">Node</th>
+          <th>Details</th>
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((run) => (
+          <Row key={runId(run)} {...shared} run={run} times={timesOf?.(run.job_id)} isGone={gone.has(runId(run))} />
+        ))}
+      </tbody>
+    </table>
   );
 }
 

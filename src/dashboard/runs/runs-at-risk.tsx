@@ -19,7 +19,7 @@ export function RunsAtRisk({ errors, types }: Readonly<{ errors: DeadErrors["err
   const recent = errors.filter((each) => each.count >= FAILURES_MIN && nowMs.value - Date.parse(each.newest_at) < HOUR_MS);
   const group = recent.find(({ job_type: type }) => types.some((each) => each.job_type === type && each.sleeping > 0));
   const { body: letter } = useDeadLetter(group?.jobs[0]);
-  const { body: queues = [], again } = useQuery<Queue[]>(areStatsForbidden.value ? undefined : "/queues");
+  const { body: queues = [] } = useQuery<Queue[]>(areStatsForbidden.value ? undefined : "/queues");
   const paused = queues.filter((queue) => queue.paused).map(({ name }) => name);
   // A pause stays in view once the failures are gone, because resumed runs wait for its end too.
   return (
@@ -27,19 +27,15 @@ export function RunsAtRisk({ errors, types }: Readonly<{ errors: DeadErrors["err
       {paused.slice(0, PAUSES_MAX).map((name) => (
         <div key={name} class="why calm">
           <p>The queue {name} is paused. Its runs wait, including those that you resume here.</p>
-          <QueueButton action={queueActions.resume} name={name} again={again} />
+          <QueueButton action={queueActions.resume} name={name} />
         </div>
       ))}
-      {letter?.queue === undefined || paused.includes(letter.queue) ? null : (
-        <Offer type={letter.job_type} name={letter.queue} again={again} />
-      )}
+      {letter?.queue === undefined || paused.includes(letter.queue) ? null : <Offer type={letter.job_type} name={letter.queue} />}
     </>
   );
 }
 
-type QueueProps = Readonly<{ name: string; again: () => void }>;
-
-function Offer({ type, name, again }: QueueProps & { readonly type: string }) {
+function Offer({ type, name }: { readonly type: string; readonly name: string }) {
   const sleeping = useJobTypes({ job_type: type, queue: name }).body?.[0]?.sleeping;
   if (!sleeping) return null;
   return (
@@ -50,15 +46,15 @@ function Offer({ type, name, again }: QueueProps & { readonly type: string }) {
         </a>
         , and may fail in the same way.
       </p>
-      <QueueButton action={queueActions.pause} name={name} again={again} />
+      <QueueButton action={queueActions.pause} name={name} />
     </div>
   );
 }
 
-function QueueButton({ action, name, again }: QueueProps & { readonly action: Action }) {
+function QueueButton({ action, name }: { readonly action: Action; readonly name: string }) {
   return (
     <div class="acts">
-      <ActionButton action={action} label={`${action.label} the queue ${name}`} ids={[name]} after={again} look="small" />
+      <ActionButton action={action} label={`${action.label} the queue ${name}`} ids={[name]} look="small" />
     </div>
   );
 }

@@ -10,12 +10,12 @@ import { isOpen } from "../jobs/last-run.ts";
 const FEW_STEPS = 100;
 const SETTLE_MS = 1_500;
 
-/** The hook and the children of a finished run can still change. */
+/** A finished run can still be set aside, and its hook and children can change. */
 function pollMsOf(run: Execution): number {
   const { steps = [], waits = [], hook, children } = run;
   if (isOpen(run)) return steps.length + waits.length > FEW_STEPS ? 5_000 : 1_000;
   if (hook?.status === "queued" || hook?.status === "running") return 1_000;
-  return children !== undefined || (hook !== undefined && hook.status !== "completed") ? 5_000 : 0;
+  return children !== undefined || (hook !== undefined && hook.status !== "completed") ? 5_000 : 60_000;
 }
 
 export function useRun(id: string | null | undefined): QueryResult<Execution> {

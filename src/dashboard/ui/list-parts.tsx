@@ -6,7 +6,6 @@ import type { List } from "../app/use-list.ts";
 import { searchIn } from "./facets.ts";
 import { punctuationAfter, type ListHeadline } from "./list-headlines.ts";
 import { Empty, Head } from "./page-layout.tsx";
-import { Time } from "./timestamp.tsx";
 import { nameOf } from "../app/job-names.ts";
 
 function urlWith(name: string, value: string): string {
@@ -14,9 +13,9 @@ function urlWith(name: string, value: string): string {
   return to(parts, { ...Object.fromEntries(query), cursor: undefined, [name]: value });
 }
 
-type ListHeadProps = Readonly<{ title: string; says: ListHeadline | undefined; asOfMs?: number | undefined; actions?: ComponentChildren }>;
+type ListHeadProps = Readonly<{ title: string; says: ListHeadline | undefined; actions?: ComponentChildren }>;
 
-export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
+export function ListHead({ says, ...head }: ListHeadProps) {
   const notes = says?.notes.map(({ text, filter, page }, i, all) => (
     <Fragment key={i}>
       <span class="clause">
@@ -35,12 +34,6 @@ export function ListHead({ says, asOfMs, ...head }: ListHeadProps) {
   return (
     <Head small {...head}>
       {says?.text ?? head.title} <span>{notes}</span>
-      {asOfMs === undefined ? null : (
-        <small class="soft">
-          {" "}
-          as of <Time at={new Date(asOfMs).toISOString()} />
-        </small>
-      )}
     </Head>
   );
 }

@@ -16,6 +16,7 @@ export type NodeView = {
   /** Defaults to "member", so tests can omit it. */
   readonly kind?: "member" | "worker" | undefined;
   readonly state: NodeViewState;
+  readonly isUnreachable?: true;
   readonly session: number;
   readonly slots: number;
   readonly running: number;
@@ -47,6 +48,11 @@ export function listedNodes({ nodes, elapsedMs, clockMs }: NodesState, wallMs: n
   return nodes.rows.filter(({ session, worker }) => {
     return session !== 0 || worker === undefined || nowMs - worker.goneAtMs <= limits.workerListedMs;
   });
+}
+
+/** The slots of the nodes that take new runs. */
+export function totalSlots({ nodes }: NodesState): number {
+  return nodes.rows.reduce((sum, node) => sum + (nodeState(node) === "up" ? node.slots : 0), 0);
 }
 
 export function nodeView(row: NodeRow): NodeView {

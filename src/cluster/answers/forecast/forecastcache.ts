@@ -10,6 +10,7 @@ import type { State } from "../../../jobs/state.ts";
 import type { Space } from "../../../jobs/tables/groups.ts";
 import type { BusyMinute, ForecastView } from "../../../jobs/views.ts";
 import type { Wanted } from "../../../jobs/views/demand.ts";
+import { totalSlots } from "../../../jobs/views/nodes.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { ForecastBuilder, type ComputedForecast } from "./forecast.ts";
@@ -52,7 +53,7 @@ export class Forecasts {
     const end = Math.max(first, Math.min(perMinute.length, Math.ceil((toMs - forecast.fromMs) / MINUTE_MS)));
     const startMs = forecast.fromMs + first * MINUTE_MS;
     const busiest = await busy.between(this.slices, first, end);
-    return { fromMs: startMs, counts: perMinute.slice(first, end), isWhole, asOfMs, busiest, slots: this.slots() };
+    return { fromMs: startMs, counts: perMinute.slice(first, end), isWhole, asOfMs, busiest, slots: totalSlots(this.state) };
   }
 
   async minutes(fromMs: number, toMs: number, wanted: Wanted): Promise<Float64Array> {
@@ -133,10 +134,6 @@ export class Forecasts {
   private nameIn(spaces: ReadonlySet<Space> | undefined, job: number): string | undefined {
     const { jobs } = this.state;
     return jobs.pool.has(job) && spaces?.has(this.state.spaceOf(job)) !== false ? this.nameOf(job) : undefined;
-  }
-
-  private slots(): number {
-    return this.state.nodes.rows.reduce((sum, node) => sum + (node.session === 0 ? 0 : node.slots), 0);
   }
 }
 
