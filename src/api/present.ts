@@ -213,10 +213,11 @@ const noAmounts: ResourcesSpec = { cpuMilli: 0, memoryMib: 0 };
 
 export function presentNode(view: NodeView): Json {
   const { nodeId, kind = "member", state, session, slots, running, tags, types, version, halt, offer, reserved = noAmounts } = view;
-  const engine = { ...present("withdrawn_types", view.withdrawn), ...present("pool", view.pool), ...present("unreachable", view.isUnreachable) };
+  const engine = { ...present("withdrawn_types", view.withdrawn), ...present("pool", view.pool) };
   const told = { types: types ?? null, version: version ?? null, ...engine, ...present("shell_user", view.shellUser) };
   const own = { node_id: nodeId, kind, state, session, slots, running, tags, ...told, draining: presentHalt(halt) };
-  return { ...own, offered: offer === undefined ? null : presentAmounts(offer), reserved: presentAmounts(reserved) };
+  const amounts = { offered: offer === undefined ? null : presentAmounts(offer), reserved: presentAmounts(reserved) };
+  return { ...own, ...present("unreachable", view.isUnreachable), ...amounts };
 }
 
 /** As `resources` of a job, but whole. */

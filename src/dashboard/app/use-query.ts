@@ -27,6 +27,8 @@ export const POLL_MS = 5_000;
 const MAX_AGE_RATIO = 0.8;
 /** The time that a poll may take. */
 const PATIENCE_MS = 5_000;
+/** The node reuses even the smallest forecast for this long. */
+const FORECAST_KEPT_MS = 30_000;
 
 // Never show what was fetched for another user, or with other grants.
 const viewer = computed(() => JSON.stringify([me.value?.name, me.value?.grants]));
@@ -49,11 +51,11 @@ export async function loadAged<T>(
 }
 
 /** Reports an answer's age and failure. Returns whether it may still be shown, and if there is nothing to show, why. */
-export function useAnswer(asOfMs: number | undefined, failure: Error | undefined, pollMs: number) {
+export function useAnswer(asOfMs: number | undefined, failure: Error | undefined, pollMs: number, keptMs = 0) {
   const status = failure instanceof Problem ? failure.status : undefined;
   const isShown = asOfMs !== undefined && status !== 403 && status !== 404;
   // An answer may have spent one interval in the node's cache, and then waits one for the next poll.
-  useSource({ asOfMs: isShown ? asOfMs : undefined, maxAgeMs: pollMs === 0 ? Infinity : 2 * pollMs + PATIENCE_MS, failure });
+  useSource({ asOfMs: isShown ? asOfMs : undefined, maxAgeMs: pollMs === 0 ? Infinity : keptMs + 2 * pollMs + PATIENCE_MS, failure });
   return { isShown, status, error: isShown ? undefined : failure && errorMessage(failure) };
 }
 
@@ -81,7 +83,7 @@ export function useLoader<T>(key: string | undefined, load: Load<T>, pollMs = PO
   const own = state.key === key ? state : undefined;
   const previous = keepPrevious && key !== undefined ? state.answer : undefined;
   const answer = own?.answer ?? queryClient.getQueryData<Answer>(queryKey) ?? previous;
-  const { isShown, ...refusal } = useAnswer(answer?.asOfMs, own?.failure, pollMs);
+  const { isShown, ...refusal } = useAnswer(answer?.asOfMs, own?.failure, pollMs, key?.startsWith("/forecast") ? FORECAST_KEPT_MS : 0);
   const { body, next, etag } = (isShown ? answer : undefined) ?? {};
   return { body, next, etag, ...refusal };
 }
