@@ -13,7 +13,7 @@ import { alert, dependsOn, schedule } from "./schemas.ts";
 import { copyShapes } from "./responses/every-node-schemas.ts";
 import { openWaits, unreadSignals } from "../protocol/waits.ts";
 import { jobStepKinds } from "../definition/steps.ts";
-import { jobActionNames, repeatedWorkKinds } from "../definition/actions.ts";
+import { jobActionNames, jobStates, repeatedWorkKinds } from "../definition/actions.ts";
 import { currentStep, itemCursor, jobDetails } from "../protocol/job-details.ts";
 import { countedStatuses } from "../jobs/places.ts";
 import { hookNames } from "../base/abilities.ts";
@@ -296,6 +296,7 @@ const jobFields = {
     description: "Why a finished job's payload, result and labels are gone. Its other settings then show as defaults",
   })),
   actions: Type.Optional(Type.Array(Type.Enum([...jobActionNames]), { description: "With actions=true. Ignores your permissions" })),
+  state: Type.Optional(Type.Enum([...jobStates], { description: "With actions=true. What it is doing now" })),
   trigger_repeats: repeats,
   ...relatives,
   cancel_effects: cancelEffects,
@@ -324,6 +325,7 @@ export const executions = Type.Array(execution);
 export const graph = Type.Object({
   nodes: Type.Array(Type.Object({
     job_id: text, status: jobStatus, detail, last_status: orNull(text), running: count, awaited_run: awaitedRun,
+    state: Type.Enum([...jobStates]),
     sleeping: Type.Optional(Type.Integer({ minimum: 1, description: "How many of the runs counted in `running` are sleeping" })),
   })),
   edges: Type.Array(Type.Object({ from: text, to: text, on: countingEnd, met: Type.Boolean() })),

@@ -68,6 +68,7 @@ export function presentListedJob(view: JobView): Json {
     ...present("managed_by", view.managedBy),
     ...present("kept_until", view.keptUntilMs && formatInstant(view.keptUntilMs)),
     ...present("removed", view.removal),
+    ...present("state", view.state),
     ...present("actions", view.actions),
     ...present("trigger_repeats", view.triggerRepeats),
     ...present("cancel_effects", view.cancelEffects),
@@ -200,9 +201,9 @@ function retriesOf(execution: ExecutionView | undefined): number {
 
 export function presentGraph({ nodes, edges, more }: GraphView): Json {
   return {
-    nodes: nodes.map(({ jobId, status, lastStatus, runningCount, sleepingCount, awaitedRun }) => {
+    nodes: nodes.map(({ jobId, status, state, lastStatus, runningCount, sleepingCount, awaitedRun }) => {
       const counts = { running: runningCount, ...present("sleeping", sleepingCount) };
-      return { job_id: jobId, ...statusOf(status), last_status: lastStatus ?? null, ...counts, ...presentAwaited(awaitedRun) };
+      return { job_id: jobId, ...statusOf(status), state, last_status: lastStatus ?? null, ...counts, ...presentAwaited(awaitedRun) };
     }),
     edges: edges.map(({ from, to, on, isMet }) => ({ from, to, on, met: isMet })),
     more,

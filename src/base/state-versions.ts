@@ -167,6 +167,10 @@ export const introducedIn = {
   keptErrors: 8,
   /** A one-off job that was missed satisfies a dependency on its completion. */
   missedItems: 8,
+  /** A run whose sleep is over counts as waiting, also for a bulk operation. */
+  wokenRuns: 8,
+  /** The cancellation of a failed workflow says who asked for it, and its children don't claim that it went on. */
+  namedCancels: 8,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -126,10 +126,11 @@ function withAvoided(job: JobView, awaited: readonly string[], unfit: readonly U
 export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },
-    queries: { spaceCounts },
+    queries: { spaceCounts, jobTypes },
   } = core;
   const { namespaces: names } = within(state, query);
-  if (names === undefined) return queuesIn(state, await leader.now(), query);
+  const used = await jobTypes.queuesOfFinished(names);
+  if (names === undefined) return queuesIn(state, await leader.now(), query, undefined, undefined, used);
   const { queues: running } = await spaceCounts.of(names);
-  return queuesIn(state, waitsInNamespaces(await leader.forTeams(), names), query, running, names);
+  return queuesIn(state, waitsInNamespaces(await leader.forTeams(), names), query, running, names, used);
 }

@@ -39,7 +39,12 @@ export type CancelEffects = Partial<Record<(typeof cancelEffectNames)[number], n
 /** A workflow above a job. `call` leads to the job below it, and it `resumes` that job if both have failed and it is resumed. */
 export type AncestorView = { readonly jobId: string; readonly jobType: string; readonly call: string; readonly resumes: boolean };
 
+/** What a job is doing. It is `waiting` if a run is due and hasn't started, and `blocked` behind an upstream job that has failed. */
+export const jobStates = ["running", "waiting", "retrying", "sleeping", "paused", "blocked", "idle"] as const;
+export type JobState = (typeof jobStates)[number];
+
 export type OfferedActions = {
+  readonly state: JobState;
   readonly actions: readonly (typeof jobActionNames)[number][];
   readonly triggerRepeats?: RepeatedWork | undefined;
   /** What somebody should know before they redrive the job, or give it a new time. */

@@ -1,5 +1,6 @@
 // Which count a job or an unfinished run belongs to. Counts, lists and bulk operations share these rules, so that they agree (H42).
 
+import { supports } from "../base/state-versions.ts";
 import { countedStatuses, type CountedStatus } from "./places.ts";
 import type { State } from "./state.ts";
 import { jobFlags } from "./tables/jobtable.ts";
@@ -20,8 +21,11 @@ export function countOfJob({ jobs, alerts }: State, job: number, nowMs: number):
   return awaitsUpstream ? "scheduled" : undefined;
 }
 
-export function countOfRun({ live }: State, slot: number): CountOfRun | undefined {
+/** A run whose sleep is over counts as `queued` until it starts, as it does in its queue. */
+export function countOfRun(state: State, slot: number, nowMs: number): CountOfRun | undefined {
+  const { live } = state;
   const name = liveStateNames[live.state[slot] as number];
+  if (name === "sleeping" && (live.timerAtMs[slot] as number) <= nowMs && supports(state, "wokenRuns")) return "queued";
   return name === "cancelling" ? "running" : name === "none" ? undefined : name;
 }
 
@@ -33,8 +37,8 @@ export function countedAs(state: State, job: number, wanted: readonly CountedSta
   const hasRun = (count: CountOfRun): boolean => {
     let slot = jobs.liveHead[job] as number;
     // A job can have a million sleeping runs.
-    if (count !== "sleeping" && live.sleepersOfJob.get(job) === jobs.liveCount[job]) return false;
-    while (slot !== 0 && countOfRun(state, slot) !== count) slot = live.nextOfJob[slot] as number;
+    if ((count === "running" || count === "retrying") && live.sleepersOfJob.get(job) === jobs.liveCount[job]) return false;
+    while (slot !== 0 && countOfRun(state, slot, nowMs) !== count) slot = live.nextOfJob[slot] as number;
     return slot !== 0;
   };
   return countedStatuses.find((status) => {

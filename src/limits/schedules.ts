@@ -24,7 +24,7 @@ export const scheduleLimits = {
   seriesSliceMs: 3,
   /** In the budget of a scan, compiling a series counts as this many rows. */
   rowsPerSeries: 128,
-  /** How many due times of series a forecast computes. Of the other series, it counts only the next run. */
+  /** How many due times a forecast computes for series, and for jobs with skips or a limit on their runs. */
   forecastSeriesTimesMax: 100_000,
   /** An earlier `as_of` counts as this long ago. */
   asOfMaxMs: 366 * 86_400_000,

@@ -15,7 +15,7 @@ export const stateFields = [
   "managed_by", "schedule_text", "schedule_warning", "waiting_for", "upstreams", "awaited_run",
   "details", "cursor", "display_name", "belongs_to", "ancestors", "cancel_effects",
   "executions_made", "skips", "warning", "copies", "copy_of", "traceparent", "actions", "trigger_repeats", "counted_as", "removed",
-  "reschedule_warning", "kept_until", "last_event",
+  "reschedule_warning", "kept_until", "last_event", "state",
 ] as const;
 
 const states: ReadonlySet<string> = new Set(stateFields);

@@ -223,7 +223,7 @@ test("what is answered is what the document promises", async () => {
   await ask(api, "POST", "/api/v1/jobs", { job_id: "alert", job_type: "noop", alert: { on: ["failed"], match: { job_id: "a*" } } });
   await ask(api, "POST", "/api/v1/jobs", { job_id: "default:noop:x:0", job_type: "noop", schedule: { every: "PT1H" } });
   backend.graph = {
-    nodes: [{ jobId: "cron", status: "scheduled", runningCount: 0 }],
+    nodes: [{ jobId: "cron", status: "scheduled", state: "idle", runningCount: 0 }],
     edges: [{ from: "cron", to: "after", on: "success", isMet: true }],
     more: 0,
   };

@@ -120,16 +120,16 @@ test("a job's graph shows which dependencies are met", async () => {
   assert.equal((await call(own, "GET", "/jobs/load/graph")).status, 404);
   own.backend.graph = {
     nodes: [
-      { jobId: "load", status: "waiting", runningCount: 0 },
-      { jobId: "a", status: "retrying", lastStatus: "failed", runningCount: 1 },
+      { jobId: "load", status: "waiting", state: "idle", runningCount: 0 },
+      { jobId: "a", status: "retrying", state: "retrying", lastStatus: "failed", runningCount: 1 },
     ],
     edges: [{ from: "a", to: "load", on: "success", isMet: false }],
     more: 3,
   };
   assert.deepEqual((await call(own, "GET", "/jobs/load/graph")).body, {
     nodes: [
-      { job_id: "load", status: "waiting", last_status: null, running: 0 },
-      { job_id: "a", status: "queued", detail: "retrying", last_status: "failed", running: 1 },
+      { job_id: "load", status: "waiting", state: "idle", last_status: null, running: 0 },
+      { job_id: "a", status: "queued", detail: "retrying", state: "retrying", last_status: "failed", running: 1 },
     ],
     edges: [{ from: "a", to: "load", on: "success", met: false }],
     more: 3,

@@ -39,7 +39,7 @@ test("a job with dependants is deleted only with --dependants", async (t) => {
 });
 
 const node = (id: string, last: "completed" | "failed" | null = null): JobGraph["nodes"][number] => {
-  return { job_id: id, status: "waiting", last_status: last, running: 0 };
+  return { job_id: id, status: "waiting", state: "idle", last_status: last, running: 0 };
 };
 const edge = (from: string, to: string, met = false): JobGraph["edges"][number] => ({ from, to, on: "success", met });
 const bare = (_: unknown, text: string): string => text;

@@ -261,3 +261,18 @@ test("jobs from state version 1 that share a class are counted in their own name
   const counts = Object.fromEntries(tallies.map(({ place, jobs }) => [place.namespace, jobs]));
   assert.deepEqual(counts, { default: 1, [state.spaceOf(2).name]: 2 });
 });
+
+test("a run whose sleep is over counts as queued, from state version 8", async () => {
+  for (const [version, woken] of [
+    [7, { sleeping: 1, queued: 0 }],
+    [8, { sleeping: 0, queued: 1, waitingSinceMs: NOON + HOUR }],
+  ] as const) {
+    const node = new Node(version);
+    const { machine } = node;
+    node.run("order");
+    machine.result(machine.only("order"), "snoozed", 0, JSON.stringify({ name: "nap", forMs: HOUR }));
+    assert.partialDeepStrictEqual(await node.counts(), { sleeping: 1, queued: 0 });
+    machine.clockMs += HOUR;
+    assert.partialDeepStrictEqual(await node.counts(), woken);
+  }
+});

@@ -46,6 +46,13 @@ test("a single caller gets a new forecast once the cached one expires", async ()
   assert.equal(await fixture.ageOf(), 0);
 });
 
+test("nobody gets a forecast that expired long ago, even while its successor is being built", async () => {
+  const fixture = new Fixture();
+  await fixture.ageOf();
+  fixture.nowMs += 50 * limits.forecastKeptMs;
+  assert.deepEqual(await Promise.all([fixture.ageOf(), fixture.ageOf()]), [0, 0]);
+});
+
 test("the first caller gets the precomputed forecast (F3)", async () => {
   const fixture = new Fixture();
   fixture.ahead();

@@ -25,7 +25,7 @@ async function seeWhatFails({ page }: Scene): Promise<void> {
   await page.sees(
     /45 jobs need you\. 50 webhook jobs are retrying: partner\.example responded with HTTP 500\. (38 run on|Runs are starting)/,
   );
-  await page.sees(/Job types.*remind 30 shop-1.*welcome 301 shop-1/);
+  await page.sees(/Job types.*remind 30 shop-1.*welcome 301 [^A-Z]*shop-1/);
   const rows = [/^50 webhook partner\.example/, /^32 sync-contact CRM rejected contact <email>: 422/, /^12 sync-contact Cannot read/];
   for (const text of rows) {
     const row = page.tab.locator("table.errors tr", { hasText: new RegExp(text.source.replaceAll(" ", " ?")) });

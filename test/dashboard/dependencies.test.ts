@@ -19,14 +19,16 @@ import type { Alert, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
 
 type Node = Graph["nodes"][number];
 
+const BLOCKED = { state: "blocked" } as const;
+
 function node(job_id: string, last_status: string | null = null, more: Partial<Node> = {}): Node {
-  return { job_id, last_status, status: "waiting", running: 0, ...more };
+  return { job_id, last_status, status: "waiting", state: more.running ? "running" : "idle", running: 0, ...more };
 }
 
 test("every job blocked by a failure shows what it waits for, but an on-failure job isn't blocked", () => {
   const edge = { on: "success", met: false } as const;
   const graph: Graph = {
-    nodes: [node("a", "failed"), node("b", "completed"), node("c"), node("page", "completed"), node("d", null, { running: 1 })],
+    nodes: [node("a", "failed"), node("b", "completed", BLOCKED), node("c"), node("page", "completed"), node("d", null, { running: 1 })],
     edges: [
       { from: "a", to: "b", ...edge },
       { from: "b", to: "c", ...edge },
@@ -50,23 +52,23 @@ test("every job blocked by a failure shows what it waits for, but an on-failure 
 test("a job that the chain's run hasn't reached doesn't show the previous run's result", () => {
   const states = (first: Node, second: Node, met = false): string => {
     const edges = ["ab", "bc", "cd"].map(([from = "", to = ""]) => ({ from, to, on: "success" as const, met: met && from === "a" }));
-    const nodes = [first, second, node("c", "failed"), node("d", "completed")];
+    const nodes = [first, second, node("c", "failed"), node("d", "completed", BLOCKED)];
     return [...graphStatuses({ nodes, edges, more: 0 }).values()].map(({ state }) => state).join(" ");
   };
   const [a, b] = [node("a", "completed"), node("b", "completed")];
   assert.equal(states(a, b), "completed completed failed blocked");
-  assert.equal(states(a, { ...b, running: 1 }), "completed running waiting waiting");
+  assert.equal(states(a, node("b", "completed", { running: 1 })), "completed running waiting waiting");
   assert.equal(states(node("a", "failed", { running: 1 }), b), "running waiting waiting waiting");
-  assert.equal(states(a, { ...b, status: "paused" }, true), "completed paused waiting waiting");
-  assert.equal(states(node("a", "failed"), b), "failed blocked blocked blocked");
+  assert.equal(states(a, { ...b, status: "paused", state: "paused" }, true), "completed paused waiting waiting");
+  assert.equal(states(node("a", "failed"), { ...b, ...BLOCKED }), "failed blocked blocked blocked");
+  assert.equal(states(node("a", "failed"), b), "failed completed failed blocked", "a was set aside");
+  assert.equal(states(a, { ...b, state: "waiting", running: 1 }), "completed waiting waiting waiting");
 });
 
 test("a job that is waiting normally for others shows its last run", () => {
-  const job = { status: "waiting", running: 0 } as const;
   const recent: RecentRun[] = [{ execution_id: "x", scheduled_at: "", status: "completed", took_ms: 1 }];
-  assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a" } }).state, "completed");
-  assert.equal(lastRun({ ...job, recent, waiting_for: { reason: "upstream", text: "waits for a, which failed" } }).word, "Waiting");
-  assert.equal(lastRun({ ...job, recent: [], waiting_for: { reason: "upstream", text: "waits for a" } }).word, "Waiting");
+  assert.equal(lastRun({ status: "waiting", state: "idle", recent }).state, "completed");
+  assert.equal(lastRun({ status: "waiting", state: "blocked", recent }).word, "Waiting");
 });
 
 test("each alert kind has a label, and creates the same job as the CLI", () => {

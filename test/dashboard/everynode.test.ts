@@ -10,7 +10,7 @@ test("the dashboard describes an at-boot job, sums up its copies, and shows its 
   const schedule = { at_boot: true };
   assert.equal(scheduleSummary({ schedule }), "At boot");
   const copies = { total: 10, completed: 9, text: "9 of 10, web7 failed" };
-  assert.deepEqual(lastRun({ status: "scheduled", running: 0, copies }), { state: "failed", word: "9 of 10" });
+  assert.deepEqual(lastRun({ status: "scheduled", copies }), { state: "failed", word: "9 of 10" });
   const command = definitionCommand(["pawl", "job", "add"], { job_type: "noop", schedule, every_node: true });
   assert.equal(command, "pawl job add --type noop --at-boot --every-node");
 });

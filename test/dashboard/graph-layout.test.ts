@@ -18,7 +18,7 @@ function graphOf(pairs: readonly string[], failed: readonly string[] = []): Grap
   });
   const ids = [...new Set(edges.flatMap(({ from, to }) => [from, to]))];
   const nodes = ids.map((job_id) => {
-    return { job_id, status: "waiting", last_status: failed.includes(job_id) ? "failed" : null, running: 0 } as const;
+    return { job_id, status: "waiting", state: "idle", last_status: failed.includes(job_id) ? "failed" : null, running: 0 } as const;
   });
   return { nodes, edges, more: 0 };
 }

@@ -26,12 +26,12 @@ function run(minutes: number, status: Execution["status"], tookMs: number): Exec
 }
 
 test("a job's state is its last result, unless it is running or paused", () => {
-  const job = { status: "scheduled", running: 0 } as const;
+  const job = { status: "scheduled", state: "idle" } as const;
   const rows = [
     [{ ...job, recent: recent("failed", "completed") }, "failed"],
     [{ ...job, recent: recent("queued", "unknown") }, "unknown"],
-    [{ ...job, running: 1, recent: recent("running", "failed") }, "running"],
-    [{ ...job, status: "paused", recent: recent("failed") }, "paused"],
+    [{ ...job, state: "running", recent: recent("running", "failed") }, "running"],
+    [{ ...job, status: "paused", state: "paused", recent: recent("failed") }, "paused"],
     [{ ...job, status: "completed" }, "completed"],
   ] as const;
   for (const [each, state] of rows) assert.equal(lastRun(each).state, state);

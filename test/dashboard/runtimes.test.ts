@@ -41,7 +41,8 @@ function graphOf(met: readonly string[]): Graph {
     const [from = "", to = ""] = pair.split(" ");
     return { from, to, on: to === "alarm" ? "failure" : "success", met: met.includes(from) } as const;
   });
-  return { nodes: Object.keys(usual).map((id) => ({ job_id: id, status: "waiting", last_status: null, running: 0 })), edges, more: 0 };
+  const idle = { status: "waiting", state: "idle", last_status: null, running: 0 } as const;
+  return { nodes: Object.keys(usual).map((id) => ({ job_id: id, ...idle })), edges, more: 0 };
 }
 
 test("a chain's estimate follows its longest path, and is left out where a fact is missing", () => {

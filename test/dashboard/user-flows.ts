@@ -121,7 +121,8 @@ export async function triageFailures(page: Page, failed: string): Promise<void> 
   await page.press("Add");
   await page.sees(/And after/);
   await page.press("Create");
-  await page.sees(/follows hasn't run yet\. It is waiting for hostile, which ?failed.*Dependencies/);
+  // The failure of hostile was set aside, so it blocks nothing.
+  await page.sees(/follows hasn't run yet\. It runs when hostile has succeeded.*Dependencies/);
 
   await page.open("/new");
   await page.write("Name", "worded");

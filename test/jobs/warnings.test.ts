@@ -92,6 +92,8 @@ test("in a message, warnings are less severe than failures and leave them the de
     [severityOf(alone), severityOf(mixed), alertTitle(alone)],
     ["warning", "error", "a completed with a warning, and 2 more"],
   );
+  const recovery = { event: "recovered", atMs: NOON, jobId: "nightly", text: "" } as const;
+  assert.equal(alertTitle({ events: [recovery, ...mixed.events], more: 0 }), "d failed, and 4 more");
   assert.deepEqual(
     detailedEvents(mixed).map(({ jobId }) => jobId),
     ["d", "a", "b"],

@@ -172,7 +172,7 @@ test("retrying a call resumes its child or takes its newer result, and a child w
     const { deadLetters } = play.pawl.client;
     const childId = `${(await play.run()).execution_id}:it`;
     isDown = false;
-    if (sequel === "caught") await assert.rejects(deadLetters.redrive(childId, { steps: "resume" }), /its parent has gone on without it/);
+    if (sequel === "caught") await assert.rejects(deadLetters.redrive(childId, { steps: "resume" }), /its parent no longer waits for it/);
     if (sequel !== "parent") await deadLetters.redrive(childId, { steps: "resume", force: sequel === "caught" });
     await play.pawl.advance();
     if (sequel !== "caught") await deadLetters.redrive(play.id, { steps: "resume" });

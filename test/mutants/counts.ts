@@ -11,7 +11,8 @@ export const keptCounts: readonly Mutant[] = [
     find: "if (watched !== undefined)",
     put: "if (watched !== undefined && this.dirty[row] === 0)",
   }),
-  mutant("H42a", "a job that becomes due stays scheduled", counts, { file: tables, find: "dueMs !== 0 && dueMs <= nowMs", put: "false" }),
+  mutant("H42a", "a job that becomes due stays scheduled", counts, { file: tables, find: "atMs !== 0 && atMs <= nowMs", put: "false" }),
+  mutant("H42a", "a run that wakes stays sleeping", counts, { file: tables, find: 'if (name === "sleeping") ', put: "if (false) " }),
   mutant("H42a", "a job that gets a run stays ordinary", "test/dashboard/headline.test.ts", {
     file: "src/cluster/answers/stats/table-counts.ts",
     find: "jobs.liveHead[job] === 0 && ",

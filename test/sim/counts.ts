@@ -91,7 +91,7 @@ function scanTables(state: State, nowMs: number): Figures {
     if (jobs.has(job, jobFlags.dead) && !jobs.enabled(job)) found.add(`${key} pausedLetters`);
   }
   for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
-    const [key, kind] = [keyOf(live.job[slot] as number, state.classOfLive(slot).jobType), countOfRun(state, slot)];
+    const [key, kind] = [keyOf(live.job[slot] as number, state.classOfLive(slot).jobType), countOfRun(state, slot, nowMs)];
     found.add(`${key} ${kind}`);
     if (kind === "queued") found.least(`${key} waitingSince`, waitingSinceMs(state, slot));
     if (kind !== "retrying") continue;

@@ -128,7 +128,7 @@ export function presentLive({ figures, members, leaderId, halt, health }: LiveVi
     slots: figures.slots,
     queued: figures.queued,
     retrying: figures.retrying,
-    sleeping: figures.sleeping,
+    sleeping: figures.heldBack?.sleeping ?? figures.sleeping,
     due_waiting: figures.dueWaiting,
     late_p99_ms: figures.lateMs ?? null,
     ...(figures.heldBack && presentHeldBack(figures.heldBack)),

@@ -12,12 +12,13 @@ import { currentState, rewindState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
 import { dueIn, eventOf, lastBefore, type Moment } from "./moment.ts";
 import type { Cause, Facts } from "./facts.ts";
-import { explainAfterEnd, explainPlannedSkip, explainRun, explainWait, onlyAt } from "./run-outcome.ts";
+import { afterWaiting, explainAfterEnd, explainPlannedSkip, explainRun, explainWait, onlyAt } from "./run-outcome.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
 import { endings } from "../../jobs/history.ts";
 import { DAY_MS } from "../../base/duration.ts";
 import { localText } from "../../schedule/zone.ts";
 import { managerText, resetCommand, splitScheduleSet } from "../../definition/managers.ts";
+import { formatInstant } from "../../base/time.ts";
 
 /**
  * Returns the time range to search in the history. If the due time is known, the range covers only that instant, so that nearby manual runs
@@ -64,7 +65,7 @@ function causeIn(facts: Facts, { fromMs, toMs }: Moment): Cause {
     return { code: "aged_out", text, next: "`history.retention_days` sets how long history is kept" };
   }
   if (then.paused) return explainPause(facts, then, fromMs, dueAtMs);
-  if (schedule === undefined) return explainUntimed(job);
+  if (schedule === undefined) return explainChained(facts, fromMs) ?? explainUntimed(job);
   const own = dueAtMs === undefined ? explainAfterEnd(facts, then, fromMs) : explainPlannedSkip(facts, dueAtMs);
   if (own !== undefined) return own;
   if (dueAtMs === undefined) return explainNotDue(facts, then, schedule, { fromMs, toMs });
@@ -154,6 +155,18 @@ function explainPause({ job, clock, nowMs }: Facts, { pause, resume }: PastState
   const ended = resume.by === undefined || resume.by === pause?.by ? "" : ` It was resumed by ${resume.by}.`;
   const text = `It was paused${by}${from} until ${clock.at(resume.atMs)}${others}.${ended}`;
   return { code: "paused", text, next: runNow(jobId), dueAtMs };
+}
+
+/** A job in a chain has no run for the time in question. What it waited for then isn't recorded, so this says what it waits for now. */
+function explainChained({ job: { upstreams, waitingFor }, nowMs }: Facts, atMs: number): Cause | undefined {
+  const open = upstreams?.filter(({ isMet }) => !isMet);
+  const upstream = open?.find(({ isPaused }) => isPaused) ?? open?.[0] ?? upstreams?.[0];
+  if (upstream === undefined) return undefined;
+  const { jobId, isPaused } = upstream;
+  const lead = atMs > nowMs ? "That depends on the jobs that it runs after." : "It didn't run then: it runs only after other jobs.";
+  const wait = isPaused ? `waits for ${jobId}, which is paused` : waitingFor?.text;
+  const text = wait === undefined ? lead : `${lead} Now it is waiting${afterWaiting(wait)}.`;
+  return { code: "not_due", text, next: `${advice`job why ${jobId} --at ${formatInstant(atMs)}`} explains that job` };
 }
 
 function explainUntimed({ jobId, spec: { schedule }, copies, bootless = [] }: JobView): Cause {

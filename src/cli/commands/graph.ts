@@ -88,8 +88,7 @@ class GraphRows {
 
   rowOf(jobId: string, depth: number, needs: string): string[] {
     const node = this.nodes.get(jobId);
-    const unfinished = node?.sleeping === node?.running ? "sleeping" : "running";
-    const status = node?.running ? unfinished : (node?.detail ?? node?.status ?? "");
+    const status = node?.running ? node.state : (node?.detail ?? node?.status ?? "");
     const last = node?.last_status ?? "";
     return ["  ".repeat(depth) + plain(jobId), statusText(this.paint, status), statusText(this.paint, last), needs];
   }

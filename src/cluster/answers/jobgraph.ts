@@ -14,21 +14,22 @@ import type { GraphNode, GraphView } from "../../jobs/views/chainviews.ts";
 import type { ExecutionViewStatus } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import type { Read } from "./slices.ts";
+import { jobState } from "../../jobs/views/job-state.ts";
 
 type Edge = GraphView["edges"][number];
 
-export async function jobGraph(state: State, read: Read, jobId: string): Promise<GraphView | undefined> {
+export async function jobGraph(state: State, read: Read, jobId: string, wallMs: number): Promise<GraphView | undefined> {
   const graph = new JobGraph(state, jobId);
-  while (!(await read.run(() => graph.step())));
+  while (!(await read.run(() => graph.step(wallMs))));
   return graph.view;
 }
 
-function nodeOf(state: State, jobId: string): GraphNode | undefined {
+function nodeOf(state: State, jobId: string, wallMs: number): GraphNode | undefined {
   const job = findJob(state, jobId);
   if (job === 0) {
     const ended = findEnded(state, jobId);
     const status = ended?.status as ExecutionViewStatus | undefined;
-    return status && { jobId, status, lastStatus: status, runningCount: 0 };
+    return status && { jobId, status, state: "idle", lastStatus: status, runningCount: 0 };
   }
   const lastStatus = endings[state.jobs.lastEnding(job)];
   const runningCount = state.jobs.liveCount[job] as number;
@@ -37,6 +38,7 @@ function nodeOf(state: State, jobId: string): GraphNode | undefined {
   return {
     jobId,
     status: jobStatus(state, job),
+    state: jobState(state, job, wallMs),
     ...(lastStatus && { lastStatus }),
     runningCount,
     ...(sleepingCount > 0 && { sleepingCount }),
@@ -59,10 +61,10 @@ class JobGraph {
   }
 
   /** Visits one job. Returns true when none are left. */
-  step(): boolean {
+  step(wallMs: number): boolean {
     const jobId = this.waiting.shift();
     if (jobId === undefined) return true;
-    const node = nodeOf(this.state, jobId);
+    const node = nodeOf(this.state, jobId, wallMs);
     if (node === undefined) return false;
     this.nodes.set(jobId, node);
     this.lookBefore(jobId);

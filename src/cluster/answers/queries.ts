@@ -198,7 +198,7 @@ export class Queries {
       case "nodes":
         return { kind: "nodes", nodes: listedNodes(this.state, this.system.wallMs()).map(nodeView) };
       case "graph":
-        return { kind: "graph", graph: await jobGraph(this.state, read, query.jobId) };
+        return { kind: "graph", graph: await jobGraph(this.state, read, query.jobId, this.system.wallMs()) };
       case "dead_letters":
       case "failures":
         return this.letters(read, query);

@@ -47,12 +47,12 @@ function troubleText(stale: Staleness | undefined): string | undefined {
 function PartlyLive({ sinceMs = -Infinity, newRows, goneRows }: Staleness) {
   const rows = [newRows && `${newRows} new`, goneRows && `${goneRows} out of date`].filter(Boolean);
   return (
-    <p class="partly-live">
+    <aside class="partly-live" aria-label="Updates">
       Part of this page hasn't been updated since {timeOf(sinceMs)}.{" "}
       <button type="button" onClick={catchUp}>
         {rows.join(", ") || "Update"}
       </button>
-    </p>
+    </aside>
   );
 }
 

@@ -58,7 +58,7 @@ function useErasure(items: unknown): boolean {
 const FREEZE_MS = 10_000;
 
 /** `isStill` is true for a while after the user has pointed or typed in the element that has `handlers`. Rows must not move then. */
-export function useFreeze() {
+export function useFreeze(): { readonly isStill: boolean; readonly handlers: Readonly<Record<string, () => void>> } {
   const [untilMs, hold] = useState(0);
   // Rounded, so that a moving pointer redraws the page only once a second.
   const touch = (): void => hold(Math.floor(nodeNowMs() / 1_000) * 1_000 + FREEZE_MS);

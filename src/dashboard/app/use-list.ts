@@ -21,10 +21,11 @@ const REST_RATIO = 20;
 type Part = { readonly cursor?: string | undefined; readonly complete?: boolean };
 type Load<P> = (options: Part & FetchOptions) => Promise<P>;
 type Parts<P> = Pick<QueryResult<readonly P[]>, "body" | "error" | "status"> & { readonly isLoading: boolean; readonly more: () => void };
+type PartsObserver<P> = InfiniteQueryObserver<Aged<P>, Error, InfiniteData<Aged<P>>, readonly unknown[], string>;
 
-function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, pollMs: number) {
+function observe<P extends Part>(queryKey: readonly unknown[], load: Load<P>, pollMs: number): PartsObserver<P> {
   let tookMs = 0;
-  return new InfiniteQueryObserver<Aged<P>, Error, InfiniteData<Aged<P>>, readonly unknown[], string>(queryClient, {
+  return new InfiniteQueryObserver(queryClient, {
     queryKey,
     gcTime: pollMs > 0 ? KEPT_MS : POLL_MS,
     initialPageParam: "",

@@ -19,6 +19,7 @@ export type QueryResult<T> = {
   readonly status: number | undefined;
 };
 export type Aged<T> = T & { readonly asOfMs: number };
+type Verdict = Pick<QueryResult<unknown>, "error" | "status"> & { readonly isShown: boolean };
 /** It must pass `options` on to each of its requests. */
 type Load<T> = (options: FetchOptions) => Promise<Pick<FetchResult<T>, "body"> & Partial<FetchResult<T>>>;
 
@@ -51,7 +52,7 @@ export async function loadAged<T>(
 }
 
 /** Reports an answer's age and failure. Returns whether it may still be shown, and if there is nothing to show, why. */
-export function useAnswer(asOfMs: number | undefined, failure: Error | undefined, pollMs: number, keptMs = 0) {
+export function useAnswer(asOfMs: number | undefined, failure: Error | undefined, pollMs: number, keptMs = 0): Verdict {
   const status = failure instanceof Problem ? failure.status : undefined;
   const isShown = asOfMs !== undefined && status !== 403 && status !== 404;
   // An answer may have spent one interval in the node's cache, and then waits one for the next poll.
@@ -75,8 +76,9 @@ export function useLoader<T>(key: string | undefined, load: Load<T>, pollMs = PO
     const queryFn = (context: QueryFunctionContext): Promise<Answer> => loadAged(load, context, pollMs);
     const once = pollMs === 0 ? { gcTime: 0, refetchOnWindowFocus: false } : {};
     const observer = new QueryObserver(queryClient, { queryKey, queryFn, refetchInterval: pollMs, ...once });
-    return observer.subscribe(({ data, error, isFetching }) => {
-      if (isFetching) return;
+    return observer.subscribe(({ data, error, isFetching, isPending }) => {
+      // A first request that `refresh` has cancelled is pending again, and must not wipe out the answer that is shown.
+      if (isFetching || isPending) return;
       setState((previous) => ({ key, answer: data ?? (keepPrevious ? previous.answer : undefined), failure: error ?? undefined }));
     });
   }, [key, pollMs, viewer.value]);

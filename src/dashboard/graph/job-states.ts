@@ -1,5 +1,5 @@
-// Derives the status of each job in a graph, including which jobs are blocked by a failure. A job that the chain's
-// current run hasn't reached is waiting, however its previous run ended.
+// Words the state of each job in a graph. The server says what each job is doing. An idle job that the chain's current run hasn't reached
+// is shown as waiting, however its previous run ended.
 
 import { capitalize } from "../../base/values.ts";
 import { isFailing } from "./collapse.ts";
@@ -12,20 +12,18 @@ type GraphNode = Graph["nodes"][number];
 const WORDS: Readonly<Record<string, string>> = { unknown: "Outcome unknown" };
 const UNFINISHED = ["scheduled", "waiting", "queued", "paused"];
 /** Most urgent first. */
-const ORDER = ["failed", "unknown", "blocked", "running", "sleeping", "paused", "waiting"];
+const ORDER = ["failed", "unknown", "blocked", "running", "retrying", "sleeping", "paused", "waiting"];
 
 /** Finds the jobs that these failures block, and maps each one to the job that directly blocks it. */
 export function blockedBy(failed: readonly string[], { edges }: Pick<Graph, "edges">): ReadonlyMap<string, string> {
-  const found = new Map(failed.map((id) => [id, ""]));
   const open = Map.groupBy(
     edges.filter(({ met }) => !met),
     ({ from }) => from,
   );
-  for (const [id, blocker] of found) {
-    // A failed job blocks only the dependents that need it to succeed. The others have already run in response to the failure.
-    const waiting = (open.get(id) ?? []).filter(({ on }) => blocker !== "" || on === "success");
-    for (const { to } of waiting) if (!found.has(to)) found.set(to, id);
-  }
+  // A failed job blocks only the dependents that need it to succeed. The others have already run in response to the failure.
+  const first = failed.flatMap((id) => open.get(id) ?? []).filter(({ on }) => on === "success");
+  const found = new Map(first.map(({ from, to }) => [to, from]));
+  for (const id of found.keys()) for (const { to } of open.get(id) ?? []) if (!found.has(to)) found.set(to, id);
   return found;
 }
 
@@ -40,32 +38,22 @@ function stillToRun({ nodes, edges }: Graph): ReadonlySet<string> {
   return found;
 }
 
-function statusOf(node: GraphNode, blocker: string, isAhead: boolean): GraphStatus {
-  const { status, last_status: last, running } = node;
-  if (running === node.sleeping) return { state: "sleeping", word: "Sleeping" };
-  if (running > 0) return { state: "running", word: "Running" };
-  if (isFailing(node) && !isAhead && (blocker === "" || status !== "waiting"))
-    return { state: last ?? status, word: WORDS[last ?? ""] ?? capitalize(last ?? status) };
-  if (status === "paused") return { state: "paused", word: "Paused" };
-  if (blocker !== "" && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
-  if (isAhead) return { state: "waiting", word: "Waiting" };
-  if (last !== null) return { state: last, word: capitalize(last) };
-  return status === "scheduled"
-    ? { state: status, word: "Not yet run" }
-    : { state: status, word: status === "waiting" ? "Waiting" : capitalize(status) };
+function statusOf({ state, status, last_status: last }: GraphNode, blocker: string | undefined, isAhead: boolean): GraphStatus {
+  if (state !== "idle" && state !== "blocked") return { state, word: capitalize(state) };
+  if (blocker !== undefined && status === "waiting") return { state: "blocked", word: `Waiting for ${blocker}` };
+  if (isAhead || state === "blocked") return { state: "waiting", word: "Waiting" };
+  if (last !== null) return { state: last, word: WORDS[last] ?? capitalize(last) };
+  return { state: status, word: status === "scheduled" ? "Not yet run" : capitalize(status) };
 }
 
 export function graphStatuses(graph: Graph): ReadonlyMap<string, GraphStatus> {
   const ahead = stillToRun(graph);
-  const failed = graph.nodes.filter((node) => isFailing(node) && !ahead.has(node.job_id)).map(({ job_id: id }) => id);
-  // A failure behind another failure belongs to an earlier run of the chain.
-  const stuck = blockedBy(failed, graph);
-  const behind = new Set(graph.edges.filter(({ from, on, met }) => stuck.has(from) && on === "success" && !met).map(({ to }) => to));
-  const blocked = blockedBy(
-    failed.filter((id) => !behind.has(id)),
-    graph,
-  );
-  return new Map(graph.nodes.map((node) => [node.job_id, statusOf(node, blocked.get(node.job_id) ?? "", ahead.has(node.job_id))]));
+  // A failure that the chain's run is about to reach belongs to an earlier run.
+  const failed = new Set(graph.nodes.filter((node) => isFailing(node) && !ahead.has(node.job_id)).map(({ job_id: id }) => id));
+  // The server knows which failures still block a job, and which were set aside.
+  const held = new Set(graph.nodes.filter(({ state }) => state === "blocked").map(({ job_id: id }) => id));
+  const blocked = blockedBy([...failed], { edges: graph.edges.filter(({ from, to }) => held.has(to) || !failed.has(from)) });
+  return new Map(graph.nodes.map((node) => [node.job_id, statusOf(node, blocked.get(node.job_id), ahead.has(node.job_id))]));
 }
 
 /** Summarizes a group with text like "3 failed, 12 blocked". The group's state is the worst state among its jobs. */

@@ -4,13 +4,11 @@ import type { ListedJob } from "../app/types.ts";
 
 export type JobBadge = { readonly word: string; readonly detail: string };
 
-export function badgesOf(
-  job: Pick<ListedJob, "copies" | "copy_of" | "managed_by" | "skips" | "paused"> & { readonly status?: string },
-): readonly JobBadge[] {
+export function badgesOf(job: Pick<ListedJob, "copies" | "copy_of" | "managed_by" | "skips" | "paused" | "state">): readonly JobBadge[] {
   const { copies, copy_of: parent, managed_by: manager, skips = [] } = job;
   const skipped = skips.map(({ by, reason }) => `Skipped by ${by}${reason === "" ? "" : `: ${reason}`}`).join("; ");
   return [
-    ...(job.paused && job.status !== "paused" ? [{ word: "paused", detail: "The job is paused, but a run that has begun continues" }] : []),
+    ...(job.paused && job.state !== "paused" ? [{ word: "paused", detail: "The job is paused, but a run that has begun continues" }] : []),
     ...(copies === undefined ? [] : [{ word: "every node", detail: copies.text }]),
     ...(parent === undefined ? [] : [{ word: "copy", detail: `The copy of ${parent} for one node` }]),
     ...(manager === undefined ? [] : [{ word: "managed", detail: `Managed by pawl apply --name ${manager}` }]),

@@ -10,8 +10,7 @@ import { useQuery, type QueryResult } from "../app/use-query.ts";
 import { fromNow } from "../../descriptions/humanize.ts";
 import { atMoment } from "../format/timestamps.ts";
 import { waitText } from "../format/wait-reason.ts";
-import { graphStatuses } from "../graph/job-states.ts";
-import { isOpen, onlySleep } from "./last-run.ts";
+import { isOpen } from "./last-run.ts";
 import { jobPath } from "./rollback.tsx";
 import { nameOf } from "../app/job-names.ts";
 
@@ -44,18 +43,18 @@ function describeState({ job, runs, graph }: Facts): ComponentChildren {
       {text}
     </a>
   );
-  const running = runs.find(({ status }) => status === "running");
-  if (running !== undefined) return link("running", "is running", running.execution_id);
-  if (job.waiting_for !== undefined && job.waiting_for.reason !== "upstream")
+  if (job.state === "running") return link("running", "is running", runs.find(({ status }) => status === "running")?.execution_id);
+  if (job.state === "sleeping") return link("sleeping", "is sleeping");
+  if (job.state === "retrying") return link("retrying", "is waiting to retry");
+  if (job.state === "waiting")
     return (
       <a class="retrying" href={to(["queues"])}>
         is waiting to start
       </a>
     );
-  if (onlySleep(runs)) return link("sleeping", "is sleeping");
   const queued = runs.find(isOpen);
-  if (queued !== undefined) return link("retrying", `is waiting to ${queued.error ? "retry" : "start"}`, queued.execution_id);
-  const newest = runs.find(({ status }) => status !== "skipped") ?? runs[0];
+  if (job.state === "paused" && queued !== undefined) return link("retrying", "has a run that is held", queued.execution_id);
+  const newest = runs.find((run) => run.status !== "skipped" && !isOpen(run)) ?? runs.find((run) => !isOpen(run));
   if (newest === undefined) {
     // History expires, but the graph remembers how the last run ended.
     const hasRun = graph?.nodes.some(({ job_id: id, last_status: last }) => id === job.job_id && last !== null);
@@ -66,10 +65,10 @@ function describeState({ job, runs, graph }: Facts): ComponentChildren {
   return link(state === "completed" ? "" : state, `${OUTCOMES[state] ?? `was ${state}`} ${when}`, newest.execution_id);
 }
 
-function describeNext({ job, runs, graph }: Facts, why: QueryResult<Why>): ComponentChildren {
+function describeNext({ job, runs }: Facts, why: QueryResult<Why>): ComponentChildren {
   const { waiting_for: wait, alert, next_run: next } = job;
   if (wait !== undefined && wait.reason !== "upstream")
-    return `${runs.some(({ status }) => status === "running") ? "The next run is due. " : ""}${waitText(wait)}.`;
+    return `${job.state === "running" ? "The next run is due. " : ""}${waitText(wait)}.`;
   if (job.status === "paused")
     return alert === undefined ? "It is paused until you resume it." : "It is paused and sends no notifications.";
   if (alert !== undefined)
@@ -85,7 +84,7 @@ function describeNext({ job, runs, graph }: Facts, why: QueryResult<Why>): Compo
         It waits for the earlier job <a href={to(["jobs", earlier])}>{nameOf(earlier)}</a>, which has the same concurrency key.
       </>
     );
-  if (job.depends_on !== undefined) return describeUpstreams(job, graph);
+  if (job.depends_on !== undefined) return describeUpstreams(job);
   if (next !== null) {
     const when = fromNow(Math.max(nowMs.value, Date.parse(next)), nowMs.value);
     if ((why.body ?? why.error) === undefined) return "";
@@ -100,23 +99,16 @@ function describeNext({ job, runs, graph }: Facts, why: QueryResult<Why>): Compo
   return job.schedule === null && job.running > 0 ? "" : noNextRunText(job);
 }
 
-function describeUpstreams(
-  { status, upstreams = [], waiting_for: wait, awaited_run: awaited }: Job,
-  graph: Graph | undefined,
-): ComponentChildren {
+function describeUpstreams({ status, state, upstreams = [], waiting_for: wait, awaited_run: awaited }: Job): ComponentChildren {
   if (!["scheduled", "waiting", "queued", "running"].includes(status)) return "It won't run again.";
   const open = upstreams.filter(({ met }) => !met);
-  const states = graph && graphStatuses(graph);
-  const failed = open.find(
-    ({ job_id: id, on, last_status: last }) => on === "success" && ["failed", "unknown"].includes(states?.get(id)?.state ?? last ?? ""),
-  );
-  if (failed !== undefined && status === "waiting") {
+  const failed = state === "blocked" ? open.find(({ job_id: id }) => wait?.text.startsWith(`waits for ${id},`)) : undefined;
+  if (failed !== undefined) {
     const id = failed.job_id;
-    const href = wait?.text.includes(`${id}, which `) ? to(["failures"], { q: id, job: id }) : to(["jobs", id]);
     return (
       <>
         It is waiting for {nameOf(id)}, which{" "}
-        <a class="failed" href={href}>
+        <a class="failed" href={to(["failures"], { q: id, job: id })}>
           {failed.last_status === "unknown" ? "may have failed" : "failed"}
         </a>
         .

@@ -1,4 +1,4 @@
-// Derives the status of a job's latest run from the fields in a job list.
+// Words a job's state, which the server decides, and the outcome of its latest run.
 
 import type { ListedJob, RecentRun } from "../app/types.ts";
 
@@ -14,33 +14,19 @@ export function isBad({ status }: Pick<RecentRun, "status">): boolean {
   return status === "failed" || status === "unknown";
 }
 
-/** Whether some of these runs are sleeping, and none is running. */
-export function onlySleep(runs: readonly Pick<RecentRun, "status" | "detail">[]): boolean {
-  return runs.some(({ detail }) => detail === "sleeping") && !runs.some(({ status }) => status === "running");
-}
-
-export function lastRun(job: Pick<ListedJob, "status" | "detail" | "running" | "recent" | "waiting_for" | "warning" | "copies">): LastRun {
-  if (job.status === "paused") return { state: "paused" };
-  if (job.copies !== undefined) {
+export function lastRun(job: Pick<ListedJob, "status" | "state" | "detail" | "recent" | "warning" | "copies">): LastRun {
+  if (job.copies !== undefined && job.state !== "paused") {
     const { completed, total, text } = job.copies;
     const otherwise = / failed(?:,|$)/.test(text) ? "failed" : "queued";
     return { state: completed === total && total > 0 ? "completed" : otherwise, word: `${completed} of ${total}` };
   }
-  if (job.detail !== undefined) return { state: job.detail };
-  // Show "Waiting" only if something unusual is holding the job up. Waiting for upstream jobs is normal.
-  if (job.waiting_for !== undefined && isHeldUp(job) && job.recent?.some(({ status }) => status === "running") !== true)
-    return { state: "queued", word: "Waiting" };
-  if (job.running > 0 && onlySleep(job.recent ?? [])) return { state: "sleeping" };
-  if (job.running > 0) return { state: "running" };
+  const { state = "idle" } = job;
+  if (state === "waiting" || state === "blocked") return { state: "queued", word: "Waiting" };
+  if (state !== "idle") return { state: job.detail === "cancelling" ? job.detail : state };
   if (job.status === "completed" && job.warning !== undefined) return { state: "warned" };
   if (ENDED.includes(job.status)) return { state: job.status };
   const newest = job.recent?.find((run) => !isOpen(run));
   return newest === undefined ? { state: "scheduled", word: "Not yet run" } : { state: newest.detail ?? newest.status };
-}
-
-/** Whether to show that a job is waiting. A normal wait for upstream jobs is shown only if the job has no recent runs. */
-export function isHeldUp({ waiting_for: wait, recent = [] }: Pick<ListedJob, "waiting_for" | "recent">): boolean {
-  return wait !== undefined && (wait.reason !== "upstream" || recent.length === 0 || wait.text.includes(", which "));
 }
 
 export function tookMs(

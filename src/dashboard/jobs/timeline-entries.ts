@@ -46,8 +46,8 @@ export function describeAuthor({ by, apply }: Revision): string {
 }
 
 /** The time that determines which definition a run used. For a backfill or a redrive it is the start time, and otherwise the due time. */
-export function timeOf({ kind, scheduled_at: due, start_time: start }: Execution): string {
-  return kind === "backfill" || kind === "redrive" ? (start ?? due) : due;
+export function timeOf({ kind, scheduled_at: due, start_time: start, end_time: end }: Execution): string {
+  return kind === "backfill" || kind === "redrive" ? (start ?? end ?? due) : due;
 }
 
 function endedAlike(a: Execution, b: Execution): boolean {

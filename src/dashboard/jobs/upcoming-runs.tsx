@@ -60,12 +60,16 @@ export function NextRuns({ job }: JobProps) {
   );
   return (
     <Section title="Next runs" more={toggle}>
-      {(schedule.rrule ?? schedule.before) ? <NextEvents job={job} mark={mark} /> : <NextTimes schedule={schedule} job={id} mark={mark} />}
+      {(schedule.rrule ?? schedule.before ?? schedule.max_executions) ? (
+        <NextEvents job={job} mark={mark} />
+      ) : (
+        <NextTimes schedule={schedule} job={id} mark={mark} />
+      )}
     </Section>
   );
 }
 
-/** A preview of a series can't know which events have had their run. */
+/** A preview can't know which events have had their run, or how many runs are left. */
 function NextEvents({ job, mark }: Pick<JobProps, "job"> & Pick<Parameters<typeof RunTimes>[0], "mark">) {
   const from = new Date(Date.parse(job.last_run ?? "1970") + 1).toISOString();
   const result = useQuery<{ occurrences: PlannedRun[] }>(`${jobPath(job.job_id)}/occurrences?limit=5&from=${from}`);

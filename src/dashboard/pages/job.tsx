@@ -41,7 +41,7 @@ export function Job() {
   const { body: graph } = chain;
   const { body: job } = result;
   const revisions = useQuery<Revisions>(job && `${path}/revisions`, REVISIONS_POLL_MS);
-  useRefreshOn(job && `${job.revision} ${job.status}`);
+  useRefreshOn(job && `${job.revision} ${job.status} ${job.state}`);
   const recent = useRecentRuns(job, history);
   const letter = useDeadLetter(job?.trigger_repeats === "steps" && job.actions?.includes("redrive") && !isOneOff(job) ? id : undefined);
   useJobZone(job);

@@ -4,7 +4,7 @@ import { useComputed } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
 import type { JobCounts } from "../../client/index.ts";
 import { partsAt, SLOW_POLL_MS, useList, useParts } from "../app/use-list.ts";
-import { isHeldUp, lastRun } from "../jobs/last-run.ts";
+import { lastRun } from "../jobs/last-run.ts";
 import { badgesOf } from "../jobs/badges.ts";
 import { namedFilters, type Filters } from "../actions/bulk-operations.ts";
 import { BulkBar, type SelectionState } from "../actions/bulk-bar.tsx";
@@ -170,7 +170,8 @@ type RowProps = SelectionState & { readonly job: ListedJob; readonly hasSpaces: 
 
 function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
   const { job_id: id, description, error, start_time: start, recent = [] } = job;
-  const wait = isHeldUp(job) ? job.waiting_for : undefined;
+  // An idle job in a chain always waits for its upstream jobs, which is no news.
+  const wait = job.state === "idle" ? undefined : job.waiting_for;
   const trouble = job.copies !== undefined && job.copies.completed < job.copies.total ? job.copies.text : (error ?? job.warning);
   const awaited = wait === undefined && job.detail === "sleeping" ? awaitedText(recent[0]) : undefined;
   const summary = wait === undefined ? (awaited ?? (trouble && withNames(trouble))) : waitText(wait);
@@ -199,7 +200,7 @@ function Row({ job, hasSpaces, isGone, picked, pick }: RowProps) {
       <td class="cut result" title={summary}>
         <div>
           <State {...lastRun(job)} {...(awaited && { word: "Waiting" })} />{" "}
-          {start === null || wait !== undefined || job.status === "paused" ? null : <Time at={start} />} {summary}
+          {start === null || wait !== undefined || job.state === "paused" ? null : <Time at={start} />} {summary}
           {job.end_time === null ? null : <LastLine id={job.execution_id} error={summary === error ? error : undefined} />}
         </div>
       </td>

@@ -66,7 +66,6 @@ export function DeadLetterDetails({ letter }: { readonly letter: DeadLetter }) {
 /** Lists the blocked downstream jobs, nearest first. */
 function BlockedJobs({ graph, id }: { readonly graph: Graph; readonly id: string }) {
   const found = new Set(blockedBy([id], graph).keys());
-  found.delete(id);
   if (found.size === 0) return <>none</>;
   const named = [...found].slice(0, NAMED).map((each) => ({ job_id: each, count: 1 }));
   return (

@@ -31,6 +31,11 @@ export function isForPast({ kind }: Pick<Execution, "kind">): boolean {
   return kind === "backfill" || kind === "redrive";
 }
 
+/** A failed workflow is cancelled through a redrive that never starts. */
+export function isCancelledFailure({ kind, status, attempt }: Execution): boolean {
+  return kind === "redrive" && status === "cancelled" && attempt === 0;
+}
+
 /** If a run was skipped because an earlier run was still waiting to start, returns that earlier run. */
 export function unstartedBefore(skipped: Execution, runs: readonly Execution[]): Execution | undefined {
   if (skipped.reason !== "overlap") return undefined;

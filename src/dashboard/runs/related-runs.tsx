@@ -11,6 +11,7 @@ import { Section, JobLink } from "../ui/page-layout.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { nameOf } from "../app/job-names.ts";
+import { isCancelledFailure } from "./describe.ts";
 
 export function RelatedSections({ run }: { readonly run: Execution }) {
   const { upstream = [], news, checkpoint, checkpoint_at: savedAt } = run;
@@ -147,9 +148,10 @@ function AlertEvents({ news: { events, more } }: { readonly news: NonNullable<Ex
 type Rows = readonly (readonly [string, ComponentChildren])[];
 
 /** Extra rows for the run's "Details" list. */
-export function relatedRows({ redrive_of: failed, for_run: first, called_by: parent, put_aside: aside }: Execution): Rows {
+export function relatedRows(run: Execution): Rows {
+  const { redrive_of: failed, for_run: first, called_by: parent, put_aside: aside } = run;
   return [
-    ...(failed === undefined ? [] : [["Redrive of", <LinkTo id={failed} />] as const]),
+    ...(failed === undefined ? [] : [[isCancelledFailure(run) ? "Failed run" : "Redrive of", <LinkTo id={failed} />] as const]),
     ...(parent === undefined ? [] : [["Parent's run", <LinkTo id={parent} />] as const]),
     ...(first === undefined ? [] : [["For run", <LinkTo id={first} />] as const]),
     ...(aside === undefined

@@ -10,7 +10,7 @@ import type { FactRow } from "../ui/description-list.tsx";
 import { Section } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { Attempts, wasRetried } from "./attempts.tsx";
-import { isForPast } from "./describe.ts";
+import { isCancelledFailure, isForPast } from "./describe.ts";
 import { LastLine } from "./last-line.tsx";
 import { Outputs } from "./output.tsx";
 import { RelatedSections, RunProgress, relatedRows } from "./related-runs.tsx";
@@ -107,8 +107,8 @@ export function runFacts(run: Execution): readonly FactRow[] {
       </>,
     ],
     ...(run.event_time === undefined ? [] : [["Event", <Time at={run.event_time} seconds />] as const]),
-    ...(first || run.attempt === 0 ? [started] : []),
-    ...(run.end_time === null ? [] : [["Ended", <Time at={run.end_time} seconds />] as const]),
+    ...(first || (run.attempt === 0 && !isCancelledFailure(run)) ? [started] : []),
+    ...(run.end_time === null ? [] : [[isCancelledFailure(run) ? "Cancelled" : "Ended", <Time at={run.end_time} seconds />] as const]),
     ...(next === undefined || awaitedEvent(run)
       ? []
       : [[run.detail === "sleeping" ? "Sleeps until" : "Next attempt", <Time at={next} seconds />] as const]),

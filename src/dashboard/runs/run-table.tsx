@@ -89,7 +89,10 @@ function Row({ run, rows, times, hasEnd, isGone }: RowProps) {
         <JobName {...run} />
       </td>
       <td class="fit">
-        <State state={run.detail ?? run.status} {...(awaitedEvent(run) && { word: "Waiting" })} />
+        <State
+          state={run.detail ?? run.status}
+          {...(run.detail === "sleeping" && (run.waiting_for ?? awaitedEvent(run)) && { word: "Waiting" })}
+        />
       </td>
       <td class="fit">
         {id === null ? due : <a href={to(["executions", id])}>{due}</a>}

@@ -91,6 +91,7 @@ function endFailed(state: State, jobId: string, letter: DeadLetterRow, index: nu
   const problem = hasRoomToRerun(state, jobId) ? reviveProblem(state, ended) : noRunRoom(state);
   if (problem !== undefined) return problem;
   const slot = rerun(state, jobId, letter, { steps: "resume" });
-  endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled after it had failed; last error: ${letter.error}`);
+  const by = state.changedBy !== undefined && supports(state, "namedCancels") ? ` by ${state.changedBy}` : "";
+  endExecution(state, slot, ending.cancelled, state.clockMs, `cancelled${by} after it had failed; last error: ${letter.error}`);
   return { kind: "done", status: "cancelled", jobId, sequence: undefined, index };
 }

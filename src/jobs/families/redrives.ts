@@ -54,7 +54,7 @@ export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow,
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
   const refusal = isLeftBehind
-    ? "its parent has gone on without it"
+    ? `its parent ${leftText(state)}`
     : ownReason(letter, (choice.hasLargeValues === true || supports(state, "oneSizeLimit")) && !isChildTooLarge(state, letter));
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
@@ -70,6 +70,11 @@ export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow,
   const finalFailure = sequels.length > 0 ? fault?.name : undefined;
   const isRepair = choice.force === true && choice.isBulk !== true && !isStuck;
   return { reason: reason ?? sequels[0] ?? forced, needsForce, finalFailure, cancelled, ...(isRepair ? { repeated: lost } : { lost }) };
+}
+
+/** The workflow may have caught the failure, or been cancelled. A bulk operation stores this text. */
+function leftText(state: State): string {
+  return supports(state, "namedCancels") ? "no longer waits for it" : "has gone on without it";
 }
 
 /** The choice, with the calls that its force starts over. */
@@ -119,7 +124,7 @@ function ancestorReason(state: State, link: ParentLink): string | undefined {
   let below: Ancestor | undefined;
   for (const ancestor of ancestorsFrom(state, link.root)) {
     const who = `${below ? "an ancestor" : "its parent"} (run ${executionId(state.idSpace, ancestor.sequence || ancestor.root)})`;
-    if (below !== undefined && !wouldResume(state, ancestor, below)) return `${who} has gone on without it`;
+    if (below !== undefined && !wouldResume(state, ancestor, below)) return `${who} ${leftText(state)}`;
     const { abilities = 0, fault } = required(state.steps.find(ancestor.sequence)).extras ?? {};
     if ((abilities & abilityBit.onFailure) !== 0) return `${who} has failed, and has an onFailure hook`;
     if (fault === undefined) return `the error of ${who} came from outside a step`;

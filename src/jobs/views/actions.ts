@@ -19,6 +19,7 @@ import { begunProblem, rescheduleWarning, restartProblem } from "../workflows/re
 import { deletedRowOf } from "./show.ts";
 import { redriveWarning } from "../families/redrives.ts";
 import { cancellableFailure } from "../families/final-cancel.ts";
+import { jobState } from "./job-state.ts";
 
 export function offeredActions(state: State, jobId: string, wallMs = 0): OfferedActions {
   const { jobs, live, everyNode } = state;
@@ -29,7 +30,8 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
   const isOwn = isActive && !everyNode.copies.has(job);
   const isHook = state.hooks.has(job);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  const newest = jobs.liveHead[ended === undefined ? job : deletedRowOf(state, ended)] as number;
+  const row = ended === undefined ? job : deletedRowOf(state, ended);
+  const newest = jobs.liveHead[row] as number;
   // A pause only keeps a job from getting new runs.
   const isLastRun = jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] === 0 && newest !== 0;
   const offers = {
@@ -49,6 +51,7 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
     cancel: isOwn ? !jobs.has(job, jobFlags.followed) || isGroupItem(state, job) : cancellableFailure(state, jobId) !== undefined,
   };
   return {
+    state: jobState(state, row, wallMs),
     actions: jobActionNames.filter((name) => offers[name]),
     ...(offers.trigger && { triggerRepeats: triggerRepeats(state, job) }),
     ...(letter && { redriveWarning: redriveWarning(state, jobId, letter) }),

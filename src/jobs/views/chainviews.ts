@@ -1,5 +1,6 @@
 // View types for job dependencies.
 
+import type { JobState } from "../../definition/actions.ts";
 import type { CountingEnd } from "../../definition/spec.ts";
 import type { ExecutionViewStatus, JobViewStatus } from "./statuses.ts";
 
@@ -16,12 +17,15 @@ export type UpstreamView = {
   readonly isMet: boolean;
   /** The job won't run again unless it is started manually. */
   readonly isOver: boolean;
+  /** Set only while the dependent waits for it, and has the same namespace. */
+  readonly isPaused?: true;
   readonly status?: ExecutionViewStatus | undefined;
 };
 
 export type GraphNode = {
   readonly jobId: string;
   readonly status: JobViewStatus | ExecutionViewStatus;
+  readonly state: JobState;
   readonly lastStatus?: ExecutionViewStatus | undefined;
   readonly runningCount: number;
   readonly sleepingCount?: number;

@@ -11,6 +11,8 @@ export type HeldBackView = {
   readonly lateMs: number | undefined;
   /** Undefined until the jobs have been counted. */
   readonly conditions: Readonly<Record<JobCondition, number>> | undefined;
+  /** The runs that haven't woken yet. Undefined until they have been counted. */
+  readonly sleeping?: number | undefined;
   /** How many due jobs can't run on any node. `jobs` lists the first few, each with its reason. */
   readonly stranded: { readonly count: number; readonly jobs: readonly { readonly jobId: string; readonly text: string }[] };
 };

@@ -9,7 +9,7 @@ import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../v
 
 /**
  * Lists queues. If `visible` is given, only its queues are listed, and it supplies their counts of running executions. `waits` is undefined
- * if we don't know what is waiting.
+ * if we don't know what is waiting. `used` are the queues of finished jobs that the caller may see.
  */
 export function queuesIn(
   state: Pick<State, "groups">,
@@ -17,12 +17,13 @@ export function queuesIn(
   query: Extract<Query, { kind: "queues" }>,
   visible?: ReadonlyMap<string, number>,
   namespaces?: readonly string[],
+  used: readonly string[] = [],
 ): Page<QueueView> {
   const { name, limit, cursor = "" } = query;
   const { queues, owned } = state.groups;
   const isOwn = (queue: string): boolean => namespaces?.includes(ownerOf(queue) ?? "") ?? visible === undefined;
   const all = [...queues.keys(), ...owned.keys()];
-  const known = [...new Set(visible === undefined ? [DEFAULT_QUEUE, ...all] : [...visible.keys(), ...all.filter(isOwn)])];
+  const known = [...new Set(visible === undefined ? [DEFAULT_QUEUE, ...all, ...used] : [...visible.keys(), ...all.filter(isOwn), ...used])];
   const wanted = name === undefined ? known.filter((each) => each > cursor).sort() : known.filter((each) => each === name);
   const items = wanted.slice(0, limit).map((each): QueueView => {
     const view = show(queues.get(each) ?? new QueueRow(each), waits, visible && (visible.get(each) ?? 0));

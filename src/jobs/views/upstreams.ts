@@ -7,7 +7,7 @@ import { isOver } from "../chains/dependencies.ts";
 import { lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
 import { endFor } from "../chains/spans.ts";
-import type { JobSpec } from "../../definition/spec.ts";
+import { countingEnds, type JobSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -26,7 +26,9 @@ export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): U
     const status = lastStatusOf(state, upstream, jobId);
     const isDone = upstream === 0 || (state.jobs.liveCount[upstream] === 0 && isOver(state, upstream));
     const edge = edges[at];
-    return { jobId, on, isMet: edge === undefined || !isUnmet(edge), isOver: isDone, ...(status && { status }) };
+    const isMet = edge === undefined || !isUnmet(edge);
+    const isPaused = !isMet && state.jobs.has(upstream, jobFlags.paused) && state.spaceOf(upstream) === state.spaceOf(job);
+    return { jobId, on, isMet, isOver: isDone, ...(status && { status }), ...(isPaused && { isPaused }) };
   });
 }
 
@@ -35,21 +37,28 @@ function lastStatusOf(state: State, job: number, jobId: string): ExecutionViewSt
   return endings[ended === undefined ? state.jobs.lastEnding(job) : lastEndingOf(ended)];
 }
 
+/** An edge that needs an upstream job to succeed, which has failed and isn't running again. */
+export function failedUpstream(state: State, job: number): Edge | undefined {
+  const { jobs, links } = state;
+  const hasFailed = ({ upstream, on }: Edge): boolean =>
+    countingEnds[on] === "success" && jobs.has(upstream, jobFlags.dead) && jobs.liveCount[upstream] === 0;
+  return links.edgesOf(job).filter(unmetIn(state, job)).find(hasFailed);
+}
+
 /** Explains which upstream job this job is waiting for, and how to unblock it. */
 export function waitsForUpstream(state: State, job: number): WaitingFor | undefined {
   const { jobs, links } = state;
   const edges = links.edgesOf(job);
-  const open = edges.filter(unmetIn(state, job));
-  const edge = open.find(({ upstream }) => jobs.has(upstream, jobFlags.dead)) ?? open[0];
+  const failed = failedUpstream(state, job);
+  const edge = failed ?? edges.find(unmetIn(state, job));
   if (edge === undefined || jobs.has(job, jobFlags.paused)) return undefined;
   const { schedule } = settingsOf(definitionOf(state, job));
   const jobId = schedule.kind === "after" ? schedule.upstreams[edges.indexOf(edge)]?.jobId : undefined;
   if (jobId === undefined) return undefined;
   const awaited = awaitedRunOf(state, job);
   const run = awaited === undefined ? "" : ` (for run ${awaited.executionId}${awaited.jobId === undefined ? "" : ` of ${awaited.jobId}`})`;
-  const hasFailed = jobs.has(edge.upstream, jobFlags.dead) && (awaited === undefined || jobs.liveCount[edge.upstream] === 0);
-  const hint = hasFailed ? `: ${advice`dead-letter redrive ${jobId}`} runs it again` : "";
-  return { reason: "upstream", text: `waits for ${jobId}${hasFailed ? ", which failed" : ""}${run}${hint}` };
+  const hint = failed ? `: ${advice`dead-letter redrive ${jobId}`} runs it again` : "";
+  return { reason: "upstream", text: `waits for ${jobId}${failed ? ", which failed" : ""}${run}${hint}` };
 }
 
 /** If the job is a waiting join, returns the newest root run that any upstream job has an outcome for. Otherwise returns 0. */

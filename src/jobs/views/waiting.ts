@@ -76,6 +76,9 @@ export function jobWaitsFor(state: State, job: number): WaitingFor | undefined {
   if (awaitsReplaced(state, job)) return waitsForOwn(1, 1);
   if (awaitsRunRoom(state, job)) return { reason: "capacity", text: "waits for room: its namespace can't have more unfinished runs" };
   if (!isFull(state, job, shared.spec)) return sharedWait(state, job, shared.spec) ?? answerWait(state, job, 0);
+  // If the run ahead of it can't start either, that run's reason is the one that somebody can act on.
+  const ahead = jobs.running[job] === 0 ? executionWaitsFor(state, jobs.liveHead[job] as number) : undefined;
+  if (ahead !== undefined && ahead.reason !== "self") return ahead;
   return waitsForOwn(jobs.liveCount[job] as number, ownMax(shared.spec), state.live.sleepersOfJob.get(job));
 }
 

@@ -10,10 +10,12 @@ import { limits } from "../../limits.ts";
 import { reasonText } from "../../descriptions/humanize.ts";
 import { isRunProblem, reportedJob, type AlertFindings, type Briefing } from "./context.ts";
 
+const isBadNews = ({ event }: StoredNewsEvent): boolean => event !== "recovered" && event !== "test";
+
 export function severityOf(news: News): "error" | "warning" | "info" {
   // We only have a count of the unlisted events, so assume that some of them are failures.
   if (unlistedCount(news) > 0) return "error";
-  const bad = news.events.filter(({ event }) => event !== "recovered" && event !== "test");
+  const bad = news.events.filter(isBadNews);
   if (bad.length === 0) return "info";
   return bad.every(({ event }) => event === "warned") ? "warning" : "error";
 }
@@ -32,8 +34,14 @@ export function withName(event: StoredNewsEvent, findings: AlertFindings): Store
   return jobId === undefined || name === jobId ? event : { ...event, jobId: truncate(plain(name), NAME_CHARS) };
 }
 
+/** The event that a title names. Good news must not hide bad news, nor a warning a failure. */
+export function leadingEvent({ events }: News): StoredNewsEvent | undefined {
+  const bad = events.filter(isBadNews);
+  return bad.find(({ event }) => event !== "warned") ?? bad[0] ?? events[0];
+}
+
 export function alertTitle(news: News): string {
-  const [first] = news.events;
+  const first = leadingEvent(news);
   const others = news.events.length - 1 + news.more;
   const head = first === undefined ? "" : truncate(headline(first), limits.alertTitleMaxChars - LAST_LINE_CHARS);
   return others <= 0 ? head : `${head}, and ${formatCount(others)} more`;

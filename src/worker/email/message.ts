@@ -8,7 +8,7 @@ import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
 import { payloadFields, textOf, unprocessable } from "../payload.ts";
 import type { Briefing } from "../alerts/context.ts";
-import { alertSubject, alertTitle } from "../alerts/message.ts";
+import { alertSubject, alertTitle, leadingEvent } from "../alerts/message.ts";
 import { Template, wordsOf } from "../alerts/templates.ts";
 
 export type Email = { readonly to: readonly MailAddress[]; readonly subject: string | undefined; readonly text: string | undefined };
@@ -51,7 +51,7 @@ export function buildEmail(context: RunContext, from: MailAddress): EmailMessage
 function defaultSubject(news: Briefing): string {
   // A mail client would decode a key like "=?utf-8?B?...?=".
   const named = alertSubject(news).replaceAll("=?", "= ?");
-  const jobId = news.events[0]?.jobId ?? "";
+  const jobId = leadingEvent(news)?.jobId ?? "";
   return named.includes(jobId) || !alertTitle(news).includes(jobId) ? named : `${named} (${jobId})`;
 }
 

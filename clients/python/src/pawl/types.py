@@ -637,6 +637,7 @@ class _JobOptional(TypedDict, total=False):
     kept_until: str
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
+    state: Literal["running", "waiting", "retrying", "sleeping", "paused", "blocked", "idle"]
     trigger_repeats: Literal["job", "steps"]
     display_name: str
     belongs_to: JobBelongsTo
@@ -722,6 +723,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     kept_until: str
     removed: Literal["expired", "erased", "lost"]
     actions: list[Literal["wake", "redrive", "put_aside", "summarize", "trigger", "pause", "resume", "update", "cancel_run", "cancel"]]
+    state: Literal["running", "waiting", "retrying", "sleeping", "paused", "blocked", "idle"]
     trigger_repeats: Literal["job", "steps"]
     display_name: str
     belongs_to: JobBelongsTo
@@ -1052,6 +1054,7 @@ class _NodeRequired(TypedDict):
 
 
 class _NodeOptional(TypedDict, total=False):
+    unreachable: Literal[True]
     withdrawn_types: list[str]
     pool: str
     shell_user: str
@@ -1347,6 +1350,7 @@ class _JobGraphNodesItemRequired(TypedDict):
             "waiting"]
     last_status: Optional[str]
     running: int
+    state: Literal["running", "waiting", "retrying", "sleeping", "paused", "blocked", "idle"]
 
 
 class _JobGraphNodesItemOptional(TypedDict, total=False):

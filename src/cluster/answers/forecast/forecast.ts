@@ -1,11 +1,12 @@
 // Forecasts how many jobs are due in each minute of the coming days, working in short steps so it doesn't block the event loop.
 // (F1) Jobs are grouped by cron expression, or by interval and phase, in a single table scan. Each schedule is then expanded only once.
 // - A dependent job is counted in the minute when the head of its chain is due.
-// - Paused jobs are excluded. Runs that an overlap policy will skip are still counted, because such skips can't be predicted.
+// - Paused jobs, runs that a user has skipped and those beyond `max_executions` are excluded. An overlap's skips can't be predicted.
 
 import { MINUTE_MS } from "../../../base/duration.ts";
 import { isSeriesJob } from "../../../jobs/schedules/events.ts";
-import { seriesOf } from "../../../planner/schedules/series.ts";
+import { runCountOf } from "../../../jobs/schedules/run-counts.ts";
+import { ScheduleBook } from "../../../planner/schedulebook.ts";
 import { withDays } from "../../../planner/schedules/calendars.ts";
 import { scheduleOnce, type DueTimes } from "../../../schedule/schedule.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
@@ -32,6 +33,7 @@ const STEP_GROUPS = 128;
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
 const STEP_SERIES_TIMES = 2_048;
+const STEP_OWN_TIMES = 256;
 const LARGEST = 256;
 
 /** Jobs that share a cron expression. `job` is one of them. `followers` counts their downstream jobs, and is part of `count`. */
@@ -93,13 +95,15 @@ export class ForecastBuilder {
   private largest: readonly ScheduleGroup[] = [];
   private playing: { readonly schedule: DueTimes; readonly count: number; readonly jitterMs: number; afterMs: number } | undefined;
   private played = 0;
-  private seriesTimes = 0;
+  private readonly book: ScheduleBook;
+  private ownTimes = 0;
   private isCut = false;
   private stage: "rows" | "intervals" | "sizes" | "crons" = "rows";
 
   /** `spaces`, `queue` and `wanted` filter the jobs by namespace, queue and worker tags. */
   constructor(state: State, fromMs: number, minutes: number, spaces?: ReadonlySet<Space>, queue?: string, wanted?: Wanted) {
     this.state = state;
+    this.book = new ScheduleBook(state);
     this.spaces = spaces;
     this.queue = queue;
     this.classes = wanted && state.classes.fitting(({ spec }) => matchesDemand(needOf(spec), wanted));
@@ -149,7 +153,7 @@ export class ForecastBuilder {
       const head = follows && heads !== undefined ? heads.of(job, STEP_EDGES) : 0;
       if (head === undefined) break;
       if (follows) end -= FOLLOWER_ROWS;
-      if (isSeriesJob(this.state, head || job)) end -= limits.rowsPerSeries;
+      if (this.hasOwnTimes(head || job) && this.ownTimes < limits.forecastSeriesTimesMax) end -= limits.rowsPerSeries;
       if (dueMs !== 0 && dueMs < untilMs) this.due(job, job);
       const isVisible = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
       if (isVisible && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
@@ -164,7 +168,7 @@ export class ForecastBuilder {
     const dueMs = jobs.dueAtMs[head] as number;
     const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
     const ref = jobs.schedule[head] as number;
-    if (isSeriesJob(this.state, head)) return this.addSeries(job, head);
+    if (this.hasOwnTimes(head) && this.addOwnTimes(job, head)) return;
     if (ref !== 0 && this.windows.simplyRepeats(head, schedules.value(ref))) return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
     else this.grouped(this.windows.numberOf(head), job, dueMs, head);
@@ -172,18 +176,39 @@ export class ForecastBuilder {
     if (job === head && (ref === 0 || minute > 1)) this.byMinute[minute] ||= job;
   }
 
-  /** A series shares its schedule with no other job. Past the limit, only its next run counts. */
-  private addSeries(job: number, head: number): void {
+  /** Whether the job's runs differ from those of others with its schedule. */
+  private hasOwnTimes(job: number): boolean {
+    const { state } = this;
+    return isSeriesJob(state, job) || state.skips.has(job) || state.jobs.has(job, jobFlags.counted);
+  }
+
+  /** Past the limits, only the first runs of a series count. For any other job, this returns false, and it counts with its schedule. */
+  private addOwnTimes(job: number, head: number): boolean {
+    const { state, book } = this;
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
-    const series = this.seriesTimes < limits.forecastSeriesTimesMax ? seriesOf(this.state, head) : undefined;
-    let dueMs = this.state.jobs.dueAtMs[head] as number;
-    for (let left = STEP_SERIES_TIMES; dueMs !== 0 && dueMs < untilMs; left--, this.seriesTimes++) {
-      const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
+    const isSeries = isSeriesJob(state, head);
+    const minuteOf = (atMs: number): number => Math.max(0, Math.floor((atMs - this.fromMs) / MINUTE_MS));
+    let dueMs = state.jobs.dueAtMs[head] as number;
+    if (this.ownTimes >= limits.forecastSeriesTimesMax) {
+      this.isCut = true;
+      if (isSeries) this.add(minuteOf(dueMs), 1);
+      return isSeries;
+    }
+    const { made = 0, most = Infinity } = runCountOf(state, head) ?? {};
+    const skipped = book.skipped(head);
+    const minutes: number[] = [];
+    const hasMore = (): boolean => dueMs !== 0 && dueMs < untilMs && made + minutes.length < most;
+    for (let left = isSeries ? STEP_SERIES_TIMES : STEP_OWN_TIMES; left > 0 && hasMore(); left--, this.ownTimes++) {
+      if (!skipped.includes(dueMs)) minutes.push(minuteOf(dueMs));
+      dueMs = book.next(head, dueMs);
+    }
+    this.isCut ||= hasMore();
+    if (hasMore() && !isSeries) return false;
+    for (const minute of minutes) {
       this.add(minute, 1);
       this.byMinute[minute] ||= job;
-      if (series === undefined || left === 0) return void (this.isCut = true);
-      dueMs = series.following(dueMs);
     }
+    return true;
   }
 
   private add(minute: number, count: number): void {

@@ -80,6 +80,9 @@ export class Forecasts {
     this.made.set(key, entry);
     const nowMs = this.system.monotonicMs();
     if (nowMs < entry.untilMs) return entry;
+    // Nobody has asked for it since it expired, so it may be hours old.
+    const isForgotten = nowMs - entry.untilMs > limits.forecastKeptMs && !this.waiting.has(key);
+    if (isForgotten && (this.making.has(key) || nowMs >= this.restUntilMs)) return this.making.get(key) ?? this.anew(key, filter);
     if (!this.making.has(key)) this.waiting.set(key, filter);
     const [next] = this.waiting;
     if (next !== undefined && this.making.size === 0 && nowMs >= this.restUntilMs) {

@@ -156,7 +156,8 @@ function addUnfinished(state: State, byStatus: StatusCounts, job: number, nowMs:
     if (status !== undefined) byStatus[status] = (byStatus[status] ?? 0) + 1;
   };
   add(countOfJob(state, job, nowMs));
-  for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) add(countOfRun(state, slot));
+  for (let slot = state.jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number)
+    add(countOfRun(state, slot, nowMs));
 }
 
 function scanTable(counting: Counting, cursor: string, passed: Uint8Array): Promise<string | undefined> {

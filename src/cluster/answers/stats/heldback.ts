@@ -50,6 +50,7 @@ export class HeldBack {
       reasons: waits && Object.fromEntries(reasons.map(([reason, count]) => [reason, Math.round(count)])),
       lateMs: this.lateIn(names),
       conditions: found && sumOf(visible),
+      sleeping: found && visible.reduce((sum, { sleeping }) => sum + sleeping, 0),
       stranded: { count: visible.reduce((sum, { stranded }) => sum + stranded, 0), jobs },
     };
   }
@@ -92,6 +93,7 @@ export class HeldBack {
   private async count(tables: TableCounts): Promise<TimedValue<ReadonlyMap<string, JobTally>>> {
     await tables.catchUp();
     const census = new JobCensus(this.state, tables.nowMs());
+    for (const tally of tables.tallies()) census.tallyIn(tally.place.namespace).sleeping += tally.count("sleeping");
     const steps = census.steps(tables.partition());
     return { value: census.tallies, spentMs: await this.slices.whole(() => steps.next().done === true) };
   }
@@ -115,7 +117,7 @@ const ON_SUCCESS = countingEnds.indexOf("success");
 
 /** `stranded` jobs are due and have no node. Unlike the other conditions except `paused`, this includes failing jobs. */
 type Condition = JobCondition | "stranded" | "failing" | "idle";
-type JobTally = Record<Condition, number> & { readonly strandedJobs: number[] };
+type JobTally = Record<Condition | "sleeping", number> & { readonly strandedJobs: number[] };
 
 class JobCensus {
   /** By namespace. */
@@ -256,9 +258,10 @@ class JobCensus {
     return this.tallyIn(this.state.spaceOf(job).name);
   }
 
-  private tallyIn(name: string): JobTally {
+  tallyIn(name: string): JobTally {
     let tally = this.tallies.get(name);
-    if (tally === undefined) this.tallies.set(name, (tally = { ...sumOf([]), stranded: 0, failing: 0, idle: 0, strandedJobs: [] }));
+    if (tally === undefined)
+      this.tallies.set(name, (tally = { ...sumOf([]), stranded: 0, failing: 0, idle: 0, sleeping: 0, strandedJobs: [] }));
     return tally;
   }
 }

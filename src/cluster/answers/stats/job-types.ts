@@ -59,6 +59,16 @@ export class JobTypeCounts {
     return [...new Set([...used, ...nodes.rows.flatMap(({ offer }) => offer?.types ?? [])])];
   }
 
+  /** The queues of dead letters, and of runs that completed in the last hour. Somebody may want to limit one before they run more. */
+  async queuesOfFinished(namespaces: readonly string[] | undefined): Promise<string[]> {
+    const { tables, letters, completed } = this.kept;
+    const read = this.slices.begin(Number.POSITIVE_INFINITY);
+    await letters.catchUp(read);
+    await completed.sumUp(read, () => tables.nowMs());
+    const places = [...letters.places().map(({ place }) => place), ...completed.lastHour(tables.nowMs()).map(([key]) => placeOfKey(key))];
+    return places.filter((place) => isAt(place, { namespaces })).map(({ queue }) => queue);
+  }
+
   /** Sorted by name. */
   async list(filter: TypeFilter, caller?: Caller): Promise<JobTypeView[]> {
     if (filter.namespaces?.length === 0) return [];

@@ -107,12 +107,13 @@ export class PlaceTally {
   }
 }
 
-/** `cells` and `since` are by wheel item. `nextDueAtMs` has the earliest time at which a job of each block becomes due, or 0. */
+/** `cells` and `since` are by wheel item. The others have the earliest time at which a job of each block is due or a run wakes, or 0. */
 type Columns = {
   readonly cells: Uint32Array;
   readonly since: HeapColumns;
   readonly latest: HeapColumns;
   readonly nextDueAtMs: Float64Array;
+  readonly nextWakeAtMs: Float64Array;
 };
 
 export class TableCounts {
@@ -186,6 +187,7 @@ class Counter {
       since: heapColumns(memory.items),
       latest: heapColumns(live.rows.capacity + 1),
       nextDueAtMs: sparseColumn<Float64Array>(Float64Array, this.touchedJobs.length),
+      nextWakeAtMs: sparseColumn<Float64Array>(Float64Array, this.touchedRuns.length),
     };
   }
 
@@ -194,6 +196,7 @@ class Counter {
     const upTo = spacesKnownUpTo(this.state);
     // No row changes when the clock is set back, or when the namespaces of version 1 jobs become unknown or known.
     if (nowMs < this.nowMs) this.touchedJobs.fill(-1, 0, blocksOf(jobs.rows));
+    if (nowMs < this.nowMs) this.touchedRuns.fill(-1, 0, blocksOf(live.rows));
     if (upTo !== this.knownSpacesUpTo) {
       const [from, to] = [Math.min(upTo, this.knownSpacesUpTo), Math.max(upTo, this.knownSpacesUpTo)];
       this.touchedJobs.fill(-1, from / BLOCK_ROWS, Math.min(blocksOf(jobs.rows), to / BLOCK_ROWS + 1));
@@ -201,35 +204,26 @@ class Counter {
     }
     this.nowMs = nowMs;
     this.work = 0;
-    for (let block = this.recountJobs(0); block < blocksOf(jobs.rows); block = this.recountJobs(block)) yield void (this.work = 0);
-    for (let block = this.recountRuns(0); block < blocksOf(live.rows); block = this.recountRuns(block)) yield void (this.work = 0);
+    yield* this.recount(jobs.rows, this.touchedJobs, this.columns.nextDueAtMs, (job) => this.recountJob(job));
+    yield* this.recount(live.rows, this.touchedRuns, this.columns.nextWakeAtMs, (slot) => this.recountRun(slot));
   }
 
-  /** Returns the block to continue with. */
-  private recountJobs(from: number): number {
-    const { touchedJobs: touched, nowMs } = this;
-    const { nextDueAtMs } = this.columns;
-    let block = from;
-    for (const end = blocksOf(this.state.jobs.rows); block < end && this.work < STEP_WORK; block++, this.work++) {
-      const dueMs = nextDueAtMs[block] as number;
-      const hasDue = dueMs !== 0 && dueMs <= nowMs;
-      if (hasDue) nextDueAtMs[block] = 0;
-      else if (touched[block] === 0) continue;
-      for (let bits = hasDue ? -1 : (touched[block] as number); bits !== 0; bits &= bits - 1) this.recountJob(lowestRow(block, bits));
-      touched[block] = 0;
-    }
-    return block;
-  }
-
-  private recountRuns(from: number): number {
-    const { touchedRuns: touched } = this;
-    let block = from;
-    for (const end = blocksOf(this.state.live.rows); block < end && this.work < STEP_WORK; block++, this.work++) {
-      if (touched[block] === 0) continue;
-      for (let bits = touched[block] as number; bits !== 0; bits &= bits - 1) this.recountRun(lowestRow(block, bits));
-      touched[block] = 0;
-    }
-    return block;
+  /** Recounts the rows that have changed, and the blocks whose time has come. */
+  private *recount(rows: ColumnTable, touched: Int32Array, nextAtMs: Float64Array, recountRow: (row: number) => void): Generator<void> {
+    const step = (from: number): number => {
+      const { nowMs } = this;
+      let block = from;
+      for (const end = blocksOf(rows); block < end && this.work < STEP_WORK; block++, this.work++) {
+        const atMs = nextAtMs[block] as number;
+        const hasDue = atMs !== 0 && atMs <= nowMs;
+        if (hasDue) nextAtMs[block] = 0;
+        else if (touched[block] === 0) continue;
+        for (let bits = hasDue ? -1 : (touched[block] as number); bits !== 0; bits &= bits - 1) recountRow(lowestRow(block, bits));
+        touched[block] = 0;
+      }
+      return block;
+    };
+    for (let block = step(0); block < blocksOf(rows); block = step(block)) yield void (this.work = 0);
   }
 
   private recountJob(job: number): void {
@@ -243,9 +237,9 @@ class Counter {
     const kind = kinds[countOfJob(state, job, this.nowMs) ?? "idle"];
     cells[job] = this.classify(job, kind, tally) * CELLS + kind + flagsOf(state, job);
     addCell(tally, cells[job], 0, 1);
-    const [dueMs, block] = [jobs.dueAtMs[job] as number, Math.floor(job / BLOCK_ROWS)];
+    const dueMs = jobs.dueAtMs[job] as number;
     if (kind === kinds.due) tally.waitingSince.add(job, dueMs);
-    if (kind === kinds.scheduled && dueMs !== 0) nextDueAtMs[block] = Math.min(dueMs, nextDueAtMs[block] || dueMs);
+    if (kind === kinds.scheduled && dueMs !== 0) recountAt(nextDueAtMs, job, dueMs);
     if (tally === before) return;
     this.dropIfEmpty(before);
     // Its runs move with it, though their rows are unchanged.
@@ -260,7 +254,7 @@ class Counter {
     if (slot === 0 || slot > live.rows.capacity) return;
     const item = state.itemOfLive(slot);
     const before = this.uncount(item, slot);
-    const name = countOfRun(state, slot);
+    const name = countOfRun(state, slot, this.nowMs);
     const job = live.job[slot] as number;
     if (name !== undefined) {
       if (live.version[slot] !== state.jobs.revision[job]) this.spend(READ_WORK);
@@ -268,6 +262,7 @@ class Counter {
       this.columns.cells[item] = tally.number * CELLS + kinds[name];
       addCell(tally, kinds[name], slot, 1);
       if (name === "queued") tally.waitingSince.add(item, waitingSinceMs(state, slot));
+      if (name === "sleeping") recountAt(this.columns.nextWakeAtMs, slot, live.timerAtMs[slot] as number);
       if (name === "retrying") {
         if (live.needsSteps(slot) || mayFollowStop(state, slot)) this.spend(READ_WORK);
         const { sinceMs, hasOwnError } = troubleOf(state, slot);
@@ -351,6 +346,11 @@ class Counter {
     this.byNumber[tally.number] = undefined;
     this.freeNumbers.push(tally.number);
   }
+}
+
+function recountAt(nextAtMs: Float64Array, row: number, atMs: number): void {
+  const block = Math.floor(row / BLOCK_ROWS);
+  nextAtMs[block] = Math.min(atMs, nextAtMs[block] || atMs);
 }
 
 function heapColumns(rows: number): HeapColumns {
