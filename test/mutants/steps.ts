@@ -71,7 +71,7 @@ export const steps: readonly Mutant[] = [
     file: admission, find: "live.state[slot] === liveState.sleeping &&", put: "false &&",
   }),
   mutant("H30d", "a cancelled run goes to sleep", state, {
-    file: attempts, find: "live.state[slot] === liveState.cancelling || ", put: "",
+    file: attempts, find: "return live.state[slot] === liveState.cancelling || ", put: "return ",
   }),
   mutant("H30d", "a replaced run goes to sleep", state, {
     file: attempts, find: " || live.isReplaced(slot)", put: "",
