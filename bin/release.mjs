@@ -25,7 +25,7 @@ function run(command, ...args) {
 function checkVersions() {
   const lines = {
     "package-lock.json": `  "version": "${version}",`,
-    "src/base/version.ts": `export const USER_AGENT = "pawl/${version}";`,
+    "src/base/user-agent.ts": `export const USER_AGENT = "pawl/${version}";`,
     "clients/python/src/pawl/_version.py": `__version__ = "${version}"`,
     "docs/install/chart/Chart.yaml": `version: ${version}`,
   };

@@ -55,6 +55,7 @@ const required = [
   "process/small-machine.",
   "python/django.",
   "example/agenda.",
+  "library/package.",
   ...under("lifecycle", "pairs settings families"),
   ...under("released", "breaks command-line data hold kept names upgrade compat/same-result"),
   "released/older-",

@@ -3,7 +3,7 @@
 
 import type { Dispatcher, buildConnector } from "undici";
 import { messageOf } from "../base/errors.ts";
-import { USER_AGENT } from "../base/version.ts";
+import { USER_AGENT } from "../base/user-agent.ts";
 import { limits } from "../limits.ts";
 import { renewable, type Renewal } from "./renewable.ts";
 

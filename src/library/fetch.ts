@@ -7,7 +7,7 @@ import { ClusterLink } from "./link.ts";
 import { checkedToken, linkOptions, serverUrls } from "./settings.ts";
 import type { PawlConnection } from "./connection-types.ts";
 import type { ConnectOptions } from "./types.ts";
-import { USER_AGENT } from "../base/version.ts";
+import { USER_AGENT } from "../base/user-agent.ts";
 import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../client/transport.ts";
 import { limits } from "../limits.ts";
 

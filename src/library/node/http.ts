@@ -4,7 +4,7 @@ import http from "node:http";
 import https from "node:https";
 import type { Socket } from "node:net";
 import { PawlError } from "../../base/errors.ts";
-import { USER_AGENT } from "../../base/version.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { libraryLimits } from "../../limits/library.ts";

@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import WebSocket from "ws";
-import { USER_AGENT } from "../../base/version.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";

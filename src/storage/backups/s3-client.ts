@@ -11,7 +11,7 @@ import { parseEndpoint, type S3Access, type S3Credentials } from "../../base/bac
 import { messageOf, PawlError } from "../../base/errors.ts";
 import { firstBytes, isUnknownAuthority, serviceDispatcher, type ServiceOptions } from "../../base/outgoing-http.ts";
 import { pause } from "../../base/pause.ts";
-import { USER_AGENT } from "../../base/version.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { storeLimits } from "../../limits/stores.ts";
 import type { System } from "../../system.ts";
 import { ArchivedError, DeniedError } from "./store.ts";

@@ -11,7 +11,7 @@ import { backoffMs } from "../../base/backoff.ts";
 import { PawlError, messageOf } from "../../base/errors.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
-import { USER_AGENT } from "../../base/version.ts";
+import { USER_AGENT } from "../../base/user-agent.ts";
 import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";
 import type { System, Timer } from "../../system.ts";
