@@ -54,6 +54,11 @@ export const operating: readonly Mutant[] = [
     find: "return along.map(",
     put: "return along.slice(0, 0).map(",
   }),
+  mutant("H22l", "two operations discard each other's half-gathered steps", "test/planner/operations.test.ts", {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "return gathering ?? runnable",
+    put: "return runnable",
+  }),
   mutant("H22k", "a resume overtakes a pause", "test/planner/operations.test.ts", {
     file: "src/cluster/upkeep/operations.ts",
     find: 'resume: "pause" }',

@@ -363,6 +363,16 @@ test("a slice ends on time when the matching jobs are far apart", () => {
   assert.equal(cluster.of(number).done, 2);
 });
 
+test("two operations both finish, although neither finds a step's jobs within one slice", async () => {
+  const cluster = new Cluster();
+  addJobs(cluster, 1_000, (at) => ({ paused: true, labels: { half: String(at % 2) } }));
+  const { state } = cluster.machine;
+  const numbers = ["0", "1"].map((half) => cluster.begin({ action: "resume", select: { labels: { half } } }));
+  const late = { monotonicMs: () => cluster.nowMs + limits.operationSliceMs };
+  cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
+  for (const number of numbers) assert.equal((await cluster.finish(number)).done, 500);
+});
+
 test("H9b: a bulk pause creates no runs", async () => {
   const cluster = new Cluster();
   const { machine } = cluster;

@@ -151,13 +151,14 @@ export class OperationRunner {
       for (const number of map.keys()) if (rows.get(number)?.endedAtMs !== 0) map.delete(number);
   }
 
-  /** Picks the next runnable operation, round-robin (P1). */
+  /** Picks the next runnable operation, round-robin (P1). One whose step is half gathered keeps its turn, or that work would be lost. */
   private nextOne(nowMs: number): OperationRow | undefined {
     const runnable = [...this.state.operations.rows.values()].filter(({ number, endedAtMs }) => {
       return endedAtMs === 0 && (this.waits.get(number) ?? 0) <= nowMs;
     });
     runnable.sort((a, b) => a.number - b.number);
-    return runnable.find(({ number }) => number > this.last) ?? runnable[0];
+    const gathering = runnable.find(({ number }) => number === this.gathered?.number);
+    return gathering ?? runnable.find(({ number }) => number > this.last) ?? runnable[0];
   }
 
   /** Returns the commands for the next log entry. They first record the jobs' past due times (H1f), and then apply the step. */
