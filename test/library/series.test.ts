@@ -203,6 +203,18 @@ test("with as_of, the runs that were due before the submission still count", asy
   assert.equal(await reminders.set({ rrule, timezone, before: "10m" }, { expires: "15m" }), "unchanged");
 });
 
+test("`why` finds a run that was due as of an earlier time, and advises no run without an event", async () => {
+  await using reminders = await Reminders.start();
+  const rrule = ["DTSTART:20270301T060000", "RRULE:FREQ=HOURLY;INTERVAL=3"];
+  await reminders.set({ rrule, timezone, before: "1h", as_of: "2027-03-01T05:55:00+01:00" }, { expires: "15m" });
+  const missed = await reminders.pawl.client.jobs.why(ID, { at: "2027-03-01T06:00:00+01:00" });
+  assert.deepEqual([missed.code, missed.next_step], ["missed", "`pawl job history meeting` shows its runs"]);
+
+  await using other = await Reminders.start();
+  await other.set({ rrule: daily(), timezone, before: "2h", as_of: "2027-03-01T07:59:00+01:00" });
+  assert.equal((await other.pawl.client.jobs.why(ID, { at: "2027-03-01T09:00:00+01:00" })).execution?.status, "completed");
+});
+
 test("an outage of more events than one turn takes on still catches up the newest", async () => {
   await using reminders = await Reminders.start();
   const { queues } = reminders.pawl.client;
@@ -212,7 +224,8 @@ test("an outage of more events than one turn takes on still catches up the newes
   await queues.resume("default");
   await reminders.pawl.advance("1m");
   assert.deepEqual(await reminders.records().then((all) => all.filter((text) => text.includes("missed"))), [
-    "03-01 09:00 missed (misfire) x256",
+    "03-01 09:00 missed (misfire) x128",
+    "03-06 17:00 missed (misfire) x128",
     "03-12 01:00 missed (misfire) x3",
   ]);
   assert.deepEqual(

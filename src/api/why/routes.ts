@@ -128,6 +128,12 @@ async function explainEvent(facts: Omit<Facts, "runs">, moment: Moment, load: (s
     const run = found.runs.findLast((each) => each.eventMs === eventMs) ?? unrun[0];
     if (run !== undefined) return withBlockers(job, explainRun(found, run, run.scheduledAtMs), run.endAtMs === undefined);
   }
+  // With `as_of`, it can also be due at any time in between.
+  const near = await load({ fromMs: Math.min(...dueTimes), toMs: eventMs + 1 });
+  const isOwn = (run: ExecutionView): boolean =>
+    run.kind === "scheduled" && (run.eventMs ?? series.events.nextAfter(run.scheduledAtMs - 1)) === eventMs;
+  const own = near.runs.find(isOwn);
+  if (own !== undefined) return withBlockers(job, explainRun(near, own, own.scheduledAtMs), own.endAtMs === undefined);
   if (series !== all[0]) return undefined;
   const due = { fromMs: series.dueOf(eventMs), toMs: series.dueOf(eventMs) + 1 };
   return causeAt(await load(due), due);
@@ -277,8 +283,10 @@ function withRelatives(cause: Cause, job: JobView): Cause {
 }
 
 /** Fits an explanation's next step to the actions that the job offers, so that it never suggests one that is refused or repeats work. */
-function offeredStep({ jobId, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
+function offeredStep({ jobId, spec, actions, triggerRepeats, blockers, keepsId }: JobView, { next, run }: Cause): string {
   if (keepsId === true) return `it keeps its ID; ${advice`job rm ${jobId}`} frees that, so it could run again`;
+  // A triggered run has no event, which its handler probably needs.
+  if (next === runNow(jobId) && runsAhead(spec.schedule)) return `${advice`job history ${jobId}`} shows its runs`;
   if (actions === undefined) return next;
   const canWake = actions.includes("wake");
   // A run that is woken while its target is unreachable is only parked again.
