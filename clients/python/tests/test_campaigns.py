@@ -49,6 +49,8 @@ class CampaignsTest(unittest.TestCase):
             with self.assertRaises(pawl.Rejected) as raised:
                 self.jobs.outbox(self.fail).enqueue(self.notify, 1, **options)
             self.assertEqual(raised.exception.field, field)
+        with self.assertRaisesRegex(pawl.Rejected, "rrule: must be a text"):
+            self.jobs.outbox(self.fail).set(self.notify, 1, key=1, rrule=object())
 
     def test_whole_days_before_are_calendar_days(self):
         rows = []

@@ -158,6 +158,8 @@ def _schedule_value(name: str, value: Any, options: Mapping[str, Any]) -> Any:
         span = to_timedelta(value, name)
         is_days = isinstance(value, timedelta) and span.days > 0 and span == timedelta(span.days)
         return value if isinstance(value, str) else f"P{span.days}D" if is_days else duration(span)
+    if name == "rrule" and not all(isinstance(line, str) for line in (value if isinstance(value, (list, tuple)) else [value])):
+        raise invalid(name, "must be a text, or a list of its lines; for a rule of dateutil, pass str(rule)")
     if name == "any_of":
         if not isinstance(value, (list, tuple)) or not all(isinstance(rule, Mapping) for rule in value):
             raise invalid(name, 'must be a list, like [{"cron": "0 9 * * *"}]')
