@@ -2,6 +2,7 @@
 // stored, never the phrase, so extending the grammar can't affect existing jobs.
 
 import { DAY_MS } from "../base/duration.ts";
+import { PawlError } from "../base/errors.ts";
 import { formatDuration, formatInstant } from "../base/time.ts";
 import { limits } from "../limits.ts";
 import { parseClauses, type ParsedPhrase } from "./phrases/clauses.ts";
@@ -51,7 +52,10 @@ export function readPhrase(phrase: string, context: PhraseContext = {}): PhraseS
   const parts = texts.map((text, at): ParsedPhrase => (crons[at] ? zoneIn(crons[at][2]) : parseClauses(text)));
   const named = [...new Set(parts.flatMap(({ zone }) => zone ?? []))];
   const other = named.find((zone) => zone.toLowerCase() !== (context.timezone ?? zone).toLowerCase());
-  if (other !== undefined) throw phraseError(`it names the time zone ${other}, but ${context.timezone} is given too. Leave one out`);
+  if (other !== undefined) {
+    const why = `the schedule names the time zone ${other}, but ${context.timezone} is given too. Leave one out`;
+    throw new PawlError("invalid", `schedule.timezone: ${why}`, { field: "schedule.timezone" });
+  }
   // In "Mondays at 9:00; Fridays at 17:00, Europe/Berlin", the zone at the end applies to both parts.
   const isOneZone = named.length === 1 && parts.findLast(isRule)?.zone !== undefined && named[0] !== "UTC";
   const shared = context.timezone ?? (isOneZone ? named[0] : context.usualZone);

@@ -270,18 +270,20 @@ export function withoutPhrase(body: ScheduleBody, context: Omit<PhraseContext, "
   return { ...others, ...parsed, any_of: parsed.any_of.map((rule) => (rule.timezone === undefined ? rule : { ...rule, dst })) };
 }
 
-/** Expands a schedule phrase in an update. The phrase replaces the run times, but the job keeps its zone, window and calendar. */
+/** Expands a schedule phrase in an update. The phrase replaces the run times, but the job keeps its zone, DST policy and bounds. */
 export function expandPatchPhrase(part: SchedulePart, current: ScheduleBody | null | undefined, nowMs: number): SchedulePart {
   if (typeof part.when !== "string") return part;
   const given = Object.fromEntries(Object.entries(part).filter(([, value]) => value !== null)) as ScheduleBody;
   const zone = current?.timezone ?? current?.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone;
   const parsed = withoutPhrase(given, { nowMs, usualZone: part.timezone === null ? undefined : zone });
   if ((parsed.at ?? parsed.at_boot) !== undefined) return parsed;
+  const dst = part.dst === undefined ? (current?.dst ?? current?.any_of?.find((rule) => rule.dst)?.dst) : undefined;
+  const withDst = <Rule extends RuleBody>(rule: Rule): Rule => (dst && (rule.cron ?? rule.timezone) ? { ...rule, dst } : rule);
   const cleared = Object.entries(part).filter(([, value]) => value === null);
   return {
     ...Object.fromEntries(cleared),
     after_end: null,
     ...(parsed.timezone === undefined && { timezone: null, dst: null }),
-    ...parsed,
+    ...(parsed.any_of ? { ...parsed, any_of: parsed.any_of.map(withDst) } : withDst(parsed)),
   };
 }
