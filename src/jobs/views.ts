@@ -212,6 +212,7 @@ type Question =
       readonly limit: number;
       readonly cursor?: string | undefined;
       readonly principal?: string | undefined;
+      readonly search?: string | undefined;
       /** Instead of a page: the records of this very instant, as far as a short search finds them. */
       readonly atMs?: number | undefined;
       /** Instead of a page: all records from the start of this instant's minute up to it, or none if some are gone or beyond `limit`. */

@@ -83,6 +83,12 @@ export const auditQuery = input({
   consistency,
   book: Type.Optional(Type.Enum([...books], { description: "access (default): permissions and the cluster; work: jobs" })),
   principal: Type.Optional(Type.String({ maxLength: 128 })),
+  search: Type.Optional(
+    Type.String({
+      maxLength: limits.searchMaxChars,
+      description: "Words in the principal, action, target, namespace or address, in any case",
+    }),
+  ),
   from: Type.Optional(Type.String({ maxLength: 64 })),
   to: Type.Optional(Type.String({ maxLength: 64 })),
   limit: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.pageMax })),

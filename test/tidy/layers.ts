@@ -45,7 +45,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   dispatch: ["base", "definition", "jobs", "worker:types", ...everywhere],
   cluster: [
     "base", "definition", "raft", "wheel", "schedule", "jobs", "planner", "migrations", "storage", "net", "dispatch", "worker",
-    ...everywhere,
+    "protocol/audit-labels.ts", ...everywhere,
   ],
   protocol: ["base", "definition", "jobs", ...everywhere],
   client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
@@ -64,7 +64,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   dashboard: [
     "definition", "descriptions", "protocol", "api:types", "jobs/access.ts", "base/duration.ts", "base/values.ts", "base/clock-header.ts",
     "client:types", "schedule/cronwords.ts", "schedule/expression.ts", "base/backoff.ts", "base/abilities.ts", "client/erasures.ts",
-    "client/stale-reads.ts",
+    "client/stale-reads.ts", "base/label-lists.ts", "limits/erasure.ts",
   ],
   threads: top,
   node: top,

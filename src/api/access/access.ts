@@ -193,8 +193,16 @@ function auditRoutes(backend: Backend): readonly Route[] {
       query: forms.auditQuery,
       answers: { 200: forms.auditRecords },
       handle: async ({ query, url, origin }) => {
-        const { book = "access", principal, cursor } = query;
-        const request = { kind: "audit", book, principal, cursor, limit: pageLimit(query.limit), ...span(query.from, query.to) } as const;
+        const { book = "access", principal, search, cursor } = query;
+        const request = {
+          kind: "audit",
+          book,
+          principal,
+          search,
+          cursor,
+          limit: pageLimit(query.limit),
+          ...span(query.from, query.to),
+        } as const;
         const { answer, headers } = await read(backend, origin, request, query.consistency);
         return { body: answer.page.items, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
       },

@@ -16,7 +16,7 @@ import { addLimit, limitOf, pageSize, showFirst, type LimitOptions } from "./pag
 import { nowFor, pastInstant } from "../flags/job-filter.ts";
 
 type Book = AuditRecord["book"];
-type Listing = BookOptions & LimitOptions & { readonly by?: string; readonly from?: string; readonly to?: string };
+type Listing = BookOptions & LimitOptions & Readonly<Partial<Record<"by" | "search" | "from" | "to", string>>>;
 type BookOptions = GlobalOptions & { readonly book?: string };
 
 const BOOK = "which audit log: access (permissions, settings and members; the default) or work (jobs)";
@@ -35,13 +35,21 @@ export function addAudit(program: Command, context: Context): void {
     .description("list changes, newest first")
     .option("--book <book>", BOOK)
     .option("--by <name>", "only changes by this user or token")
+    .option("--search <words>", "only changes with these words in who made them, the action or its target")
     .option("--from <time>", "only changes at or after this time, or this long ago, like 1h; a date alone means 00:00 UTC")
     .option("--to <time>", "only changes before this time")
     .action(async (options: Listing) => {
       const limit = limitOf(options);
       const nowMs = await nowFor(options, context);
       const [from, to] = (["from", "to"] as const).map((name) => options[name] && pastInstant(options[name], `--${name}`, nowMs));
-      const filter = { book: bookOf(options), principal: options.by, from: expandDate(from), to: expandDate(to), limit: pageSize(limit) };
+      const filter = {
+        book: bookOf(options),
+        principal: options.by,
+        search: options.search,
+        from: expandDate(from),
+        to: expandDate(to),
+        limit: pageSize(limit),
+      };
       await showFirst(context.connect(options).audit.list(filter), limit, options, context, (records) => tableOf(records, context.out));
       if (options.book === undefined && !options.json) context.io.stderr.write(OTHER_BOOK);
     });

@@ -6,6 +6,7 @@ import type { Book, StoredAuditRecord } from "../../jobs/access/audit-record.ts"
 import { coldKeys } from "../../jobs/tables/cold.ts";
 import type { Page, Query } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
+import { auditLabels } from "../../protocol/audit-labels.ts";
 import type { ColdPages } from "./stores.ts";
 
 type AuditQuery = Extract<Query, { kind: "audit" }>;
@@ -20,7 +21,10 @@ export async function auditPage(cold: ColdPages, lastOf: (book: Book) => number,
   const range = { gte: coldKeys.audit(book, from), lt: coldKeys.audit(book, below), limit: limits.pageMax };
   const rows = below <= 1 ? [] : await cold.page(range);
   const records = rows.map(([, value]) => JSON.parse(utf8Text(value)) as StoredAuditRecord).reverse();
-  const matches = ({ at, principal: by, namespace = "*" }: StoredAuditRecord): boolean => {
+  const words = query.search?.toLowerCase().split(/\s+/) ?? [];
+  const matches = ({ at, principal: by, namespace = "*", action, target, from: address }: StoredAuditRecord): boolean => {
+    const text = [by, action, auditLabels[action], target, namespace, address].join(" ").toLowerCase();
+    if (!words.every((word) => text.includes(word))) return false;
     if (namespaces?.includes(namespace) === false) return false;
     const atMs = Date.parse(at);
     return atMs >= fromMs && atMs < toMs && (principal === undefined || by === principal);
