@@ -52,6 +52,14 @@ export function orElse<T>(read: () => T, fallback: T): T {
   }
 }
 
+/** Like `JSON.parse`, for what a person has typed. It throws a RangeError instead of changing a number. */
+export function parseExactJson(text: string): unknown {
+  return JSON.parse(text, (_, value: unknown, { source = "" }: { readonly source?: string } = {}) => {
+    if (typeof value !== "number" || (/^-?\d+$/.test(source) ? Number.isSafeInteger(value) : Number.isFinite(value))) return value;
+    throw new RangeError(`${source} has too many digits for a JSON number; write it as a string: "${source}"`);
+  });
+}
+
 export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

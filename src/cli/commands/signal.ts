@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
+import { parseExactJson } from "../../base/values.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { showDone } from "../format/results.ts";
 
@@ -23,8 +24,9 @@ export function addSignal(group: Command, target: "job" | "execution", context: 
 
 function valueOf(json: string | undefined): unknown {
   try {
-    return json === undefined ? undefined : JSON.parse(json);
-  } catch {
+    return json === undefined ? undefined : parseExactJson(json);
+  } catch (error) {
+    if (error instanceof RangeError) throw new PawlError("invalid", error.message);
     throw new PawlError("invalid", `the value must be JSON, like '{"by":"ann"}' or '"yes"'`);
   }
 }

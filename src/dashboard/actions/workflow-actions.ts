@@ -6,7 +6,7 @@ import type { Execution } from "../app/types.ts";
 import type { Action } from "./actions.ts";
 import { nameOf } from "../app/job-names.ts";
 import { signalText } from "../../descriptions/consequences.ts";
-import { operand } from "../../base/values.ts";
+import { operand, parseExactJson } from "../../base/values.ts";
 
 /** Whether a plain wake would be refused, because it could end a deadline. */
 export function needsNamedWake({ waits = [] }: Execution): boolean {
@@ -58,8 +58,9 @@ function signalAction(awaited: readonly string[]): Action {
 
 function valueOf(json: string): unknown {
   try {
-    return json.trim() === "" ? undefined : JSON.parse(json);
-  } catch {
+    return json.trim() === "" ? undefined : parseExactJson(json);
+  } catch (error) {
+    if (error instanceof RangeError) throw error;
     throw new Error('The value must be JSON, like {"by": "ann"} or "yes".');
   }
 }
