@@ -19,6 +19,7 @@ import type * as OnDemand from "./pages/on-demand.tsx";
 import { Overview } from "./pages/overview.tsx";
 import { AccountMenu } from "./access/account-menu.tsx";
 import { Notices, ActionDialogs, SecretNotice } from "./actions/buttons.tsx";
+import { keepFocus } from "./ui/focus.ts";
 import { Head } from "./ui/page-layout.tsx";
 import { ClusterPause } from "./cluster/pause-banner.tsx";
 import { CliLoginConsent } from "./access/cli-login-consent.tsx";
@@ -216,6 +217,7 @@ function App() {
 }
 
 installSanitizer();
+keepFocus();
 applySettings();
 startClock();
 listenToKeys({ findJob, findAnything });

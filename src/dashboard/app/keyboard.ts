@@ -36,7 +36,7 @@ function move(by: number): void {
   const rows = [...document.querySelectorAll<HTMLElement>("tbody tr")];
   const at = rows.findIndex((row) => row.contains(document.activeElement));
   const next = rows[Math.min(rows.length - 1, Math.max(0, at + by))];
-  next?.querySelector<HTMLElement>("a")?.focus();
+  next?.querySelector<HTMLElement>("a, button")?.focus();
 }
 
 /** Clicks the element bound to `key`, unless several match. An element inside a row matches only if that row has focus. */
@@ -54,6 +54,7 @@ const keys: Readonly<Record<string, () => void>> = {
   j: () => move(1),
   k: () => move(-1),
   x: () => document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]")?.click(),
+  a: () => document.querySelector<HTMLElement>(".bulk button")?.focus({ preventScroll: true }),
   n: () => navigate(to(["new"])),
   "?": () => navigate(to(["settings"])),
 };

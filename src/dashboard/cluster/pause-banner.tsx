@@ -25,12 +25,7 @@ export function ClusterPause() {
           <p title={halt.reason}>
             <b>No runs are starting.</b> The cluster was paused <PauseDetails halt={halt} />
           </p>
-          <ActionButton
-            action={clusterActions.resume}
-            ids={[me.value?.cluster.name ?? ""]}
-            label="Resume"
-            after={() => document.getElementById("main")?.focus()}
-          />
+          <ActionButton action={clusterActions.resume} ids={[me.value?.cluster.name ?? ""]} label="Resume" />
         </div>
       )}
     </div>

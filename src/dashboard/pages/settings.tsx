@@ -99,6 +99,7 @@ const SINGLE: readonly KeyRow[] = [
   ["g, then", "o overview, j jobs, e runs, d failures, q queues, f forecast, a alerts, c cluster, p users, s settings"],
   ["j k", "move down or up in a table"],
   ["x", "select a row"],
+  ["a", "go to the actions for the selected rows"],
   ["n", "create a job"],
   ["e", "edit the current job"],
   ["?", "show this list"],
