@@ -29,7 +29,7 @@ export const parts = {
     "dashboard/pages.",
     "process/oidc.",
     ...under("dashboard", "forms search runs night timeline-page steps backups space load developer application cache erasure series"),
-    ...under("dashboard", "freshness agreement"),
+    ...under("dashboard", "freshness agreement edits keyboard"),
   ],
   manual: ["docs/typed.", "process/threemachines.", ...under("docs", "examples languages"), "python/"],
   processes: [

@@ -101,11 +101,21 @@ export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly
   const aside = jobs.filter((job) => hasFailed(job.status) && !endsDeadLetter(job)).length;
   const followed = letters.filter((letter) => letter.has_on_cancel && letter.on_failure);
   const onFailure = isOne ? onFailureText(followed[0] ?? {}, time) : `${count(followed.length, "job")} also got an onFailure hook`;
+  const undone = letters.flatMap((letter) => (mayUndoTwice(letter) && !letter.on_failure ? (letter.may_be_undone ?? []) : []));
+  const reason = `${undone.length > 1 ? "for example, " : ""}${undone[0]}`;
+  const whose = isOne ? "Its work" : `The work of ${count(undone.length, "job")}`;
   return sentences(
     aside > 0 && (isOne ? "Its failure was set aside." : `${count(aside, "job was", "jobs were")} set aside, which rules out onCancel.`),
     deletionText({ ...effects, hooks: (effects.hooks ?? 0) + hooks }, true, isOne),
     followed.length > 0 && `${onFailure}, so check that nothing is undone twice.`,
+    undone.length > 0 &&
+      `${whose} may have been undone already (${reason}), so check that nothing is undone twice.`,
   );
+}
+
+/** Whether its onCancel hook could repeat what a `catch` or an onFailure hook has done. */
+export function mayUndoTwice(letter: Letter): boolean {
+  return letter.has_on_cancel === true && (letter.on_failure ?? letter.may_be_undone) !== undefined;
 }
 
 /** How far the hook of a failed workflow has got, as a clause. */

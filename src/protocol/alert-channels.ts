@@ -5,6 +5,7 @@
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";
 import { PawlError } from "../base/errors.ts";
 import { supports } from "../base/state-versions.ts";
+import { limits } from "../limits.ts";
 
 export type AlertForm = { readonly job_type: "http" | "email" | "shell"; readonly payload: Readonly<Record<string, unknown>> };
 
@@ -64,6 +65,17 @@ export async function withAddressHidden<T>(
     if (REFUSALS.has((error as { readonly code?: unknown }).code)) await secrets.remove(name);
     throw error;
   });
+}
+
+/** An unnamed alert is named after its channel, with a number if that name is taken, even in a namespace that the caller can't see. */
+export async function withAlertName<T>(name: string | undefined, channel: string, submit: (name: string) => Promise<T>): Promise<T> {
+  for (let count = 1; ; count++) {
+    try {
+      return await submit(name ?? `alert-${channel}${count === 1 ? "" : `-${count}`}`);
+    } catch (error) {
+      if (name !== undefined || (error as { readonly code?: unknown }).code !== "exists" || count > limits.alertsMax) throw error;
+    }
+  }
 }
 
 const REFUSALS: ReadonlySet<unknown> = new Set(["exists", "invalid", "unprocessable", "forbidden", "conflict"]);

@@ -12,7 +12,7 @@ import {
   userCommand,
   userStatus,
 } from "../../src/dashboard/access/grants.ts";
-import { auditCommand, auditQuery, toDateTimeInput, describeOrigin, describeAction } from "../../src/dashboard/access/audit-records.ts";
+import { auditCommand, auditQuery, describeOrigin, describeAction } from "../../src/dashboard/access/audit-records.ts";
 import type { AccessToken, AuditRecord, User } from "../../src/dashboard/app/types.ts";
 import { readFileSync } from "node:fs";
 import { PAGE, bookQueries, mergeBooks } from "../../src/dashboard/access/audit-records.ts";
@@ -95,8 +95,6 @@ test("the page URL, API query and command select the same records", () => {
   const query = new URLSearchParams({ book: "work", who: "ben", from: "2026-02-12T10:00:00.000Z", other: "x" });
   assert.equal(auditQuery(query, "c").toString(), "limit=100&book=work&principal=ben&from=2026-02-12T10%3A00%3A00.000Z&cursor=c");
   assert.equal(auditCommand(query), "pawl audit ls --book work --by ben --from 2026-02-12T10:00:00.000Z");
-  assert.equal(toDateTimeInput(query.get("from"), "Europe/Berlin"), "2026-02-12T11:00");
-  assert.deepEqual([toDateTimeInput(null, "UTC"), toDateTimeInput("never", "UTC")], ["", ""]);
 });
 
 test("every audited action has words", () => {

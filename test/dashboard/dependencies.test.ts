@@ -2,19 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { alertChannels, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
+import { DEFAULT_ALERT, alertChannels, alertCommand, alertDefinition, type AlertKind } from "../../src/dashboard/alerts/channels.ts";
 import { graphStatuses, combineStatuses } from "../../src/dashboard/graph/job-states.ts";
 import { definitionCommand } from "../../src/dashboard/editor/cli-command.ts";
 import { redriveMany } from "../../src/dashboard/runs/dead-letters.ts";
 import { lastRun } from "../../src/dashboard/jobs/last-run.ts";
-import {
-  DEFAULT_ALERT,
-  alertCommand,
-  alertDefinition,
-  defaultAlertName,
-  alertStatus,
-  describeRecipient,
-} from "../../src/dashboard/alerts/describe.ts";
+import { alertStatus, describeRecipient } from "../../src/dashboard/alerts/describe.ts";
 import type { Alert, Graph, RecentRun } from "../../src/dashboard/app/types.ts";
 
 type Node = Graph["nodes"][number];
@@ -103,10 +96,6 @@ test("each alert kind has a label, and creates the same job as the CLI", () => {
     payload: { to: "a@b.example" },
     alert: { on: ["overdue"], after: "PT1H30M", match: { job_id: "etl-*" } },
   });
-  assert.deepEqual(
-    ["alert-email", "x"].map((taken) => defaultAlertName("email", [taken])),
-    ["alert-email-2", "alert-email"],
-  );
   assert.equal(alertCommand(late), "pawl alert add late --on overdue --after 1h30m --match 'etl-*' --email a@b.example");
   const orders = { ...late, pattern: "", type: "order", skipsChildren: true };
   assert.match(JSON.stringify(alertDefinition(orders)), /"match":{"job_type":"order","skip_children":true}/);

@@ -45,9 +45,9 @@ test("an update has only changed fields, with null for removed ones", () => {
 
 test("differences are listed by field", () => {
   assert.deepEqual(differences({ a: { b: 1, c: [1] }, d: "x" }, { a: { b: 2, c: [1] }, e: true }), [
-    { field: "a.b", was: "1", now: "2" },
+    { field: "a.b", was: 1, now: 2 },
     { field: "d", was: "x", now: undefined },
-    { field: "e", was: undefined, now: "true" },
+    { field: "e", was: undefined, now: true },
   ]);
 });
 
@@ -99,7 +99,7 @@ test("an error appears at its field, using form labels", () => {
   for (const [field, why, at, text] of rows) {
     assert.deepEqual(assignErrors([{ field, detail: `${field}: ${why}` }], labels), { placed: new Map([[at, text]]), others: [] });
   }
-  assert.deepEqual(assignErrors([{ field: "misfire", detail: "misfire: no" }], labels).others, ["misfire: no"]);
+  assert.deepEqual(assignErrors([{ field: "misfire", detail: "misfire: no" }], labels).others, ["Misfire: no"]);
 });
 
 test("only sh -c is shown as a command line", () => {

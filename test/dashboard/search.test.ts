@@ -179,7 +179,7 @@ async function filterBar({ page }: Scene): Promise<void> {
     await field.press("Enter");
     await page.tab.waitForURL(/q=4\+brok&label=customer%3Drome-10$/);
     await field.fill("team=a");
-    await page.sees(/team=a also finds longer values/);
+    await page.sees(/No \w+ match/);
     await field.fill("");
     await shows("broken-2", "broken-3", "broken-4", "broken-5");
     await page.sees(/4 (jobs found|runs found|matching jobs need you)/);

@@ -147,7 +147,7 @@ test("job list filters map to an operation's request, command and description, w
     [
       { label: "team=a, b", search: "etl-" },
       { labels: { team: "a, b" }, match: "etl-" },
-      "pawl job rm --select 'team=a, b' --search etl-",
+      "pawl job rm --label 'team=a, b' --search etl-",
       'jobs with team=a, b, that contain "etl-"',
     ],
     [

@@ -3,8 +3,8 @@
 import { advice } from "../../base/values.ts";
 import { Option, type Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
-import { alertForms, alertWarnings, withAddressHidden, type SecretStore } from "../../protocol/alert-channels.ts";
-import type { Alert, AlertEvent, Changed, Client, Execution, NewJob } from "../../client/index.ts";
+import { alertForms, alertWarnings, withAddressHidden, withAlertName, type SecretStore } from "../../protocol/alert-channels.ts";
+import type { Alert, AlertEvent, Client, Execution, NewJob } from "../../client/index.ts";
 import { limits } from "../../limits.ts";
 import type { Context, GlobalOptions } from "../context.ts";
 import { isoOfTyped, typedDuration } from "../durations.ts";
@@ -131,27 +131,12 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
   };
   const stateVersion = form.job_type === "http" ? (await client.cluster.status()).state_version : undefined;
   const naming = { alert: name ?? `alert-${channel}`, random: context.io.system.random(), stateVersion };
-  const done = await withAddressHidden(form, naming, secrets, (hidden) => submitAlert(client, name, channel, { ...hidden, ...job }));
+  const done = await withAddressHidden(form, naming, secrets, (hidden) =>
+    withAlertName(name, channel, (id) => client.jobs.submit({ job_id: id, ...hidden, ...job } as NewJob)),
+  );
   showDone(done, options, context);
   for (const warning of alertWarnings(channel, target, job.alert.on)) context.io.stderr.write(`warning: ${warning}\n`);
   if (!options.json) context.io.stderr.write(`${advice`alert test ${done.job_id}`} sends a test message\n`);
-}
-
-/** An unnamed alert is named after its channel, with a number added if that name is taken. */
-async function submitAlert(
-  client: Client,
-  name: string | undefined,
-  channel: FormName,
-  job: Omit<NewJob, "job_id">,
-): Promise<Changed<"submitted">> {
-  for (let count = 1; ; count++) {
-    try {
-      return await client.jobs.submit({ job_id: name ?? `alert-${channel}${count === 1 ? "" : `-${count}`}`, ...job } as NewJob);
-    } catch (error) {
-      const isTaken = error instanceof PawlError && error.code === "exists";
-      if (name !== undefined || !isTaken || count > limits.alertsMax) throw error;
-    }
-  }
 }
 
 function pickChannel({ pagerdutyEu, ...others }: AddOptions): readonly [FormName, target: string] {

@@ -27,7 +27,10 @@ export function loginCodeNotice({ name, code }: CodeResponse, origin: string): A
 const GRANTS_HELP =
   "Roles are viewer, submitter, operator and admin. Enter one per namespace, or use @* for all, like submitter@reports viewer@*";
 
-export function userActions({ name: own, grants }: User): { readonly set: Action; readonly code: Action; readonly remove: Action } {
+export function userActions(
+  { name: own, grants }: User,
+  me: string | undefined,
+): { readonly set: Action; readonly code: Action; readonly remove: Action } {
   return {
     set: {
       name: "set-user",
@@ -59,7 +62,10 @@ export function userActions({ name: own, grants }: User): { readonly set: Action
       name: "delete-user",
       label: "Delete",
       permission: "access:admin",
-      warning: "This user and their personal tokens lose access. The jobs they created are kept.",
+      warning:
+        own === me
+          ? "This is you. You will be logged out, and your personal tokens will lose access. The jobs you created are kept."
+          : "This user and their personal tokens lose access. The jobs they created are kept.",
       command: (name) => ["pawl", "user", "rm", operand(name)],
       call: async (name) => {
         await change(`Deleting ${name}`, "DELETE", userPath(name));

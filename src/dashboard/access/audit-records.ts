@@ -2,7 +2,6 @@
 
 import { typeable, joinWithAnd } from "../../base/values.ts";
 import { auditLabels } from "../../protocol/audit-labels.ts";
-import { offsetMinutes } from "../format/timestamps.ts";
 import { describeGrant } from "./permissions.ts";
 import type { AuditRecord } from "../app/types.ts";
 
@@ -99,22 +98,23 @@ export function bookQueries(query: URLSearchParams): readonly URLSearchParams[] 
 
 export function auditQuery(query: URLSearchParams, cursor = query.get("cursor") ?? "", limit = PAGE): URLSearchParams {
   const params = new URLSearchParams({ limit: String(limit) });
-  const fields = { book: query.get("book"), principal: query.get("who"), from: query.get("from"), to: query.get("to"), cursor };
+  const fields = {
+    book: query.get("book"),
+    principal: query.get("who"),
+    search: query.get("q"),
+    from: query.get("from"),
+    to: query.get("to"),
+    cursor,
+  };
   for (const [name, value] of Object.entries(fields)) if (value !== null && value !== "") params.set(name, value);
   return params;
 }
 
 export function auditCommand(query: URLSearchParams): string {
-  const options = { book: "--book", who: "--by", from: "--from", to: "--to" } as const;
+  const options = { book: "--book", who: "--by", q: "--search", from: "--from", to: "--to" } as const;
   const given = Object.entries(options).flatMap(([name, option]) => {
     const value = query.get(name) ?? "";
     return value === "" ? [] : [option, value];
   });
   return typeable(["pawl", "audit", "ls", ...given]);
-}
-
-/** Formats an instant for a datetime-local input, or returns "" if there is none. */
-export function toDateTimeInput(instant: string | null, zone: string): string {
-  const atMs = Date.parse(instant ?? "");
-  return Number.isNaN(atMs) ? "" : new Date(atMs + offsetMinutes(atMs, zone) * 60_000).toISOString().slice(0, 16);
 }

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { operand, typeable, type CommandWord } from "../../base/values.ts";
 import type { Action } from "../actions/actions.ts";
 import { grantOf, explainGrants } from "./grants.ts";
-import { change } from "../app/api.ts";
+import { change, fetchApi } from "../app/api.ts";
 import { useQuery } from "../app/use-query.ts";
 import type { Notice } from "../actions/run-action.ts";
 import { whyCannotGrant, describeGrant, parseGrants } from "./permissions.ts";
@@ -95,7 +95,12 @@ function GroupTable({ groups }: { readonly groups: readonly MappedGroup[] }) {
 function MapGroup(props: CreateProps) {
   const [form, setForm] = useState({ name: "", role: "viewer", space: defaultNamespace() });
   const update = (changes: Partial<typeof form>): void => setForm((previous) => ({ ...previous, ...changes }));
-  const add = (): Promise<Notice> => mapGroup(form.name.trim(), grantOf(form));
+  const add = async (): Promise<Notice> => {
+    const [name, { body: mapped }] = [form.name.trim(), await fetchApi<MappedGroup[]>("/groups", { isDecisive: true })];
+    if (mapped.some(({ group }) => group === name))
+      throw new Error(`${name} is already mapped. To change its grants, press Edit grants in its row.`);
+    return mapGroup(name, grantOf(form));
+  };
   const command = typeable(mapCommand(form.name.trim() || "platform", grantOf(form)));
   return (
     <CreateForm title="Map a group" label="Map the group" add={add} {...props} why={grantError(form)} command={command}>

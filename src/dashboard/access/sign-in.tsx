@@ -1,11 +1,12 @@
 // The login dialog, shown over the current page so unsaved input survives. Accepts a password, a one-time code or the admin token.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { errorMessage } from "../app/api.ts";
 import { clusterName, oidcUrl, goToProvider, hasUnsavedInput } from "./oidc.ts";
 import { invitation, me, loginError, signIn, type SignInRequest } from "../app/session.ts";
 import { writeStored, readStored } from "../app/preferences.ts";
 import { ErrorText } from "../ui/page-layout.tsx";
+import { LastingDialog } from "../ui/form-dialog.tsx";
 
 type LoginMethod = "token" | "password" | "code";
 const EMPTY_FORM = { token: "", name: "", password: "", code: "", next: "" };
@@ -38,12 +39,10 @@ function toCredentials(way: LoginMethod, { token, name, password, code, next }: 
 }
 
 export function SignIn({ again }: { readonly again: boolean }) {
-  const dialog = useRef<HTMLDialogElement>(null);
   const [way, go] = useState<LoginMethod>(initialMethod);
   const [typed, setTyped] = useState<FormValues>({ ...EMPTY_FORM, name: readStored("pawl.name") ?? "" });
   const [missing, setMissing] = useState<string>();
   const [isBusy, setBusy] = useState(false);
-  useEffect(() => dialog.current?.showModal(), []);
   const put = (changes: Partial<FormValues>): void => setTyped((previous) => ({ ...previous, ...changes }));
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -65,7 +64,7 @@ export function SignIn({ again }: { readonly again: boolean }) {
   };
   const wrong = missing ?? loginError.value;
   return (
-    <dialog ref={dialog} class="signin" aria-labelledby="signin" onCancel={(event) => event.preventDefault()}>
+    <LastingDialog class="signin" aria-labelledby="signin">
       <form onSubmit={(event) => void submit(event)}>
         <div class="home">
           <svg viewBox="0 0 22 22" aria-hidden="true">
@@ -103,7 +102,7 @@ export function SignIn({ again }: { readonly again: boolean }) {
             ))}
         </p>
       </form>
-    </dialog>
+    </LastingDialog>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { parseGrant } from "../../jobs/access.ts";
 import { option } from "../ui/filter.tsx";
 import { loginCodeNotice } from "./actions.ts";
 import { ROLES, TOKEN_ROLES, grantOf, explainGrants, tokenBody, tokenCommand, userBody, userCommand } from "./grants.ts";
@@ -79,6 +80,7 @@ export function AddToken(props: CreateProps) {
 
 export function grantError(granted: GrantInput): string | undefined {
   const space = granted.space.trim() || ALL_NAMESPACES;
+  if (parseGrant(grantOf(granted)) === undefined) return "A namespace can contain only lowercase letters, digits and inner hyphens";
   return disabledReason({ permission: "access:admin" }, space) ?? whyCannotGrant(rights.value, [grantOf(granted)]);
 }
 

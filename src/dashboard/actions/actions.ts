@@ -68,6 +68,8 @@ export type Action = {
   readonly describe?: (ids: readonly string[], values: DialogValues) => string;
   /** Asks the node what the action would set off. The dialog can't be confirmed before it has the answer. */
   readonly predict?: (ids: readonly string[], values: DialogValues) => Promise<string>;
+  /** Whether the dialog's values leave this target out. */
+  readonly leavesOut?: (id: string, values: DialogValues) => boolean;
   /** The dialog offers to make the cancellation final, as the value `final`. */
   readonly canBeFinal?: boolean;
   /** What the dialog calls the target, if that is a run. */

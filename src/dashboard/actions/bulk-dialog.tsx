@@ -12,7 +12,7 @@ import type { OperationPreview } from "../../client/index.ts";
 import { useParts } from "../app/use-list.ts";
 import { Targets } from "./bulk-targets.tsx";
 import { count } from "../../descriptions/humanize.ts";
-import { FormDialog } from "../ui/form-dialog.tsx";
+import { Checkbox, FormDialog } from "../ui/form-dialog.tsx";
 import { deletionText, sumOfEffects } from "../../descriptions/consequences.ts";
 
 const PARTS_MAX = 10_000;
@@ -58,15 +58,11 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
   const { label, about, warning } = action;
   const [isFinal, setFinal] = useState(false);
   const chosen = usePreview(what, select, isFinal || undefined);
-  const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<string>();
   const [does, doing] = actionWords(what, select.status);
   const number = chosen.total;
   const isCounted = chosen.complete;
-  const isTyped = needsTyping(action.name, number);
-  const isConfirmed = !isTyped || typed.replace(/[,.\s]/g, "") === String(number);
-  const isReady = isCounted && number > 0 && isConfirmed && !isBusy;
   const begin = async (): Promise<void> => {
     setBusy(true);
     setRefusal(undefined);
@@ -87,12 +83,17 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
       error={refusal ?? chosen.error}
       command={bulkCommand(what, select, isFinal)}
       label={isBusy ? "Starting…" : label}
-      isReady={isReady}
+      isReady={isCounted && number > 0 && !isBusy}
+      expected={needsTyping(action.name, number) ? number : undefined}
       submit={begin}
       close={close}
     >
       {(about ?? warning) === undefined ? null : <p>{about ?? `${warning} This can't be undone.`}</p>}
-      {action.canBeFinal ? <FinalChoice isFinal={isFinal} set={setFinal} /> : null}
+      {action.canBeFinal ? (
+        <Checkbox isOn={isFinal} set={setFinal}>
+          {FINAL_LABEL}. This includes jobs that have failed
+        </Checkbox>
+      ) : null}
       <p role="status">
         <b>{isCounted ? countedText(what, number, chosen.refused) : `Counting… ${number.toLocaleString("en")} so far`}</b>
       </p>
@@ -102,28 +103,7 @@ export function BulkDialog({ what, action, select, close, after }: BulkDialogPro
       {chosen.managed === 0 || what === "trigger" ? null : (
         <p>The next pawl apply may undo this for {count(chosen.managed, "job")} that it manages.</p>
       )}
-      {!isTyped ? null : (
-        <label class="field">
-          <span>Type the number of jobs to confirm</span>
-          <input
-            type="text"
-            inputMode="numeric"
-            value={typed}
-            autocomplete="off"
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
-        </label>
-      )}
     </FormDialog>
-  );
-}
-
-function FinalChoice({ isFinal, set }: { readonly isFinal: boolean; readonly set: (isFinal: boolean) => void }) {
-  return (
-    <label class="include">
-      <input type="checkbox" checked={isFinal} onChange={(event) => set(event.currentTarget.checked)} /> {FINAL_LABEL}. This includes jobs
-      that have failed
-    </label>
   );
 }
 

@@ -7,6 +7,8 @@ import type { Shape } from "../../protocol/derive.ts";
 import type { newOperation } from "../../api/schemas.ts";
 import { nameOf } from "../app/job-names.ts";
 import { withWordsQuoted } from "../../protocol/exact-search.ts";
+import { joinLabels } from "../../base/label-lists.ts";
+import { labelsIn } from "../ui/facets.ts";
 
 /** An empty string means the filter is unset. */
 export type Filters = {
@@ -38,16 +40,27 @@ export function namedFilters(filters: Filters, nowMs: number): Readonly<Record<s
   const start = dueMs === undefined ? past : [nowMs, nowMs + dueMs].map((ms) => new Date(ms).toISOString()).join("/");
   const counted = COUNTED_AS.get(status);
   const state = counted === undefined ? { status } : { counted_as: counted };
-  const named = { match: search, namespace, ...state, last_status: last, job_type: type, label, queue, owner, start_time: start };
+  const named = {
+    match: search,
+    namespace,
+    ...state,
+    last_status: last,
+    job_type: type,
+    labels: joinLabels(labelsIn(label)),
+    queue,
+    owner,
+    start_time: start,
+  };
   return Object.fromEntries(Object.entries(named).filter(([, value]) => value !== ""));
 }
 
-/** Returns undefined if the filter names a label but no value, as in a hand-edited URL. Bulk operations need the value. */
+/** Returns undefined if a label has no value or two, as in a hand-edited URL. Bulk operations need exactly one. */
 export function selectionOf(filters: Filters, nowMs: number): Selection | undefined {
-  const { label, ...others } = namedFilters(filters, nowMs);
-  if (label === undefined) return others;
-  const [, name, value = ""] = /^([^=]+)=(.*)$/s.exec(label) ?? [];
-  return name === undefined ? undefined : { labels: { [name]: value }, ...others };
+  const others = namedFilters({ ...filters, label: "" }, nowMs);
+  const given = labelsIn(filters.label);
+  const labels = Object.fromEntries(given.flatMap((each) => (each.includes("=") ? [each.split(/=(.*)/s, 2)] : [])));
+  if (Object.keys(labels).length < given.length) return undefined;
+  return given.length === 0 ? others : { labels, ...others };
 }
 
 /** A deletion takes only the narrow search. */
@@ -79,7 +92,7 @@ export function bulkCommand(action: BulkVerb, select: Selection, final = false):
     owner,
     start_time: start,
   } = select;
-  const pairs = Object.entries(labels).flatMap(([name, value]) => ["--select", `${name}=${value}`]);
+  const pairs = Object.entries(labels).flatMap(([name, value]) => [value.includes(",") ? "--label" : "--select", `${name}=${value}`]);
   const others = Object.entries({
     prefix,
     search,

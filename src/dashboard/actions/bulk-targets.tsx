@@ -1,6 +1,7 @@
 // The parts of a confirmation that name the affected jobs, and ask about the paused ones.
 
 import { nameOf } from "../app/job-names.ts";
+import { Checkbox } from "../ui/form-dialog.tsx";
 
 const NAMED_MAX = 8;
 
@@ -23,9 +24,9 @@ export function PausedQuestion({ paused, total, isIncluded, include }: PausedPro
   if (paused === total)
     return <p>{total === 1 ? "This job is paused. It" : "All of these jobs are paused. Each"} will run once, and stay paused.</p>;
   return (
-    <label class="include">
-      <input type="checkbox" checked={isIncluded} onChange={() => include(!isIncluded)} /> {paused.toLocaleString("en")} of the{" "}
-      {total.toLocaleString("en")} selected jobs {paused === 1 ? "is paused. Include it?" : "are paused. Include them?"}
-    </label>
+    <Checkbox isOn={isIncluded} set={include}>
+      {paused.toLocaleString("en")} of the {total.toLocaleString("en")} selected jobs{" "}
+      {paused === 1 ? "is paused. Include it?" : "are paused. Include them?"}
+    </Checkbox>
   );
 }

@@ -1,11 +1,12 @@
 // The UI for actions: buttons, confirmation dialogs, result notices and the equivalent CLI commands.
 
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import { commandText, type Action, type OneTimeSecret } from "./actions.ts";
 import { notice, disabledReason, progress, pendingAction, start } from "./run-action.ts";
 import type { Spaces } from "../access/permissions.ts";
 import { PromptDialog } from "./prompt-dialog.tsx";
 import { Command } from "../ui/copy-command.tsx";
+import { LastingDialog } from "../ui/form-dialog.tsx";
 
 type ActionButtonProps = {
   readonly action: Action;
@@ -93,13 +94,11 @@ export function SecretNotice() {
 }
 
 function SecretDialog({ text, name, secret, others = [] }: OneTimeSecret & { readonly text: string }) {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
   const close = (): void => {
     notice.value = undefined;
   };
   return (
-    <dialog ref={dialog} onCancel={(event) => event.preventDefault()} aria-labelledby="once">
+    <LastingDialog aria-labelledby="once">
       <h2 id="once">{text}</h2>
       <p>{name} won't be shown again. Copy it before you close this dialog.</p>
       <Command text={secret} />
@@ -114,6 +113,6 @@ function SecretDialog({ text, name, secret, others = [] }: OneTimeSecret & { rea
           Done
         </button>
       </div>
-    </dialog>
+    </LastingDialog>
   );
 }

@@ -5,8 +5,9 @@ import { change, fetchApi } from "../app/api.ts";
 import { fetchJobs, nameOf, withNames } from "../app/job-names.ts";
 import { redriveMany, redriveParams, setAsideParams, type SeenFailures } from "../runs/dead-letters.ts";
 import { reasonIn, startedRun, type Action } from "./actions.ts";
-import { asideText, bulkRedriveText, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
+import { asideText, bulkRedriveText, mayUndoTwice, redriveText, runsInBulk } from "../../descriptions/consequences.ts";
 import { cancelPermanently, predictDeletion, timeText } from "./cancellation.ts";
+import { count } from "../../descriptions/humanize.ts";
 import type { DeadLetter } from "../app/types.ts";
 
 const deadLetterPath = (id: string): string => `/dead-letters/${encodeURIComponent(id)}`;
@@ -74,7 +75,7 @@ export function giveUpActions(seen: SeenFailures): readonly Action[] {
       label: "Cancel permanently",
       title: "Permanently cancel",
       permission: "jobs:write",
-      asks: [],
+      ...sparingUndone(letters),
       about: "This gives up on the failed run, which can't be resumed afterward.",
       predict: (ids) => predictDeletion(ids, true, ids.length > 1 ? seen : undefined),
       command: (id) => ["pawl", "job", "rm", operand(id), "--final"],
@@ -89,6 +90,14 @@ export function giveUpActions(seen: SeenFailures): readonly Action[] {
       },
     },
   ];
+}
+
+/** Like a resume of several, a cancellation of several takes work that may have been undone only if the user includes it. */
+function sparingUndone(letters: readonly Partial<DeadLetter>[]): Pick<Action, "asks" | "leavesOut"> {
+  const undone = new Set(letters.filter(mayUndoTwice).map(({ job_id: id }) => id));
+  if (letters.length === 1 || undone.size === 0) return { asks: [] };
+  const label = `I have checked. Include ${count(undone.size, "job")} whose work may have been undone already`;
+  return { asks: [{ name: "force", label, isCheckbox: true }], leavesOut: (id, { force }) => force !== "on" && undone.has(id) };
 }
 
 /** Actions on dead letters. They only apply to the failures that the user saw on the page. */

@@ -9,7 +9,7 @@ import { needsTyping } from "./confirmation-level.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { Text } from "../editor/text-field.tsx";
-import { FormDialog } from "../ui/form-dialog.tsx";
+import { Checkbox, FormDialog } from "../ui/form-dialog.tsx";
 import { nameOf } from "../app/job-names.ts";
 
 const FINAL: PromptField = { name: "final", label: FINAL_LABEL, isCheckbox: true };
@@ -19,20 +19,20 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
   const { asks = [], label, warning } = action;
   const paused = new Set(asked.paused === "unknown" ? [] : asked.paused);
   const [withPaused, include] = useState(false);
-  const ids = asked.ids.filter((each) => withPaused || paused.size === asked.ids.length || !paused.has(each));
+  const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
+  const taken = asked.ids.filter((each) => !action.leavesOut?.(each, values));
+  const ids = taken.filter((each) => withPaused || paused.size === asked.ids.length || !paused.has(each));
   const [id = ""] = ids;
   const target = ids.length === 1 ? (action.target ?? nameOf(id)) : count(ids.length, "job");
   // A key can be long or hard to type, so a job that is named after its type is confirmed with that.
   const expected = ids.length > 1 ? String(ids.length) : target === id ? id : target.replace(/ .*/s, "");
-  const [typed, setTyped] = useState("");
   const isTyped =
-    (action.name === "redrive" ? ids.length > 1 : warning !== undefined && action.asks === undefined) &&
+    (["redrive", "give-up"].includes(action.name) ? ids.length > 1 : warning !== undefined && action.asks === undefined) &&
     needsTyping(action.name, ids.length);
   // Put the target before a trailing "now" or "again", as in "Run 6 jobs again?"
   const question = `${(action.title ?? label).replace(/(?= now$| again$)|$/, () => ` ${target}`)}?`;
-  const [values, setValues] = useState<DialogValues>(Object.fromEntries(asks.map(({ name, value = "" }) => [name, value])));
   const about = action.describe?.(ids, values) ?? (asked.repeats || action.about);
-  const prediction = usePrediction(asked, values);
+  const prediction = usePrediction({ ...asked, ids }, values);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
   const send = async (): Promise<void> => {
@@ -48,7 +48,8 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
       error={error}
       command={ids.length === 1 ? commandText(action, id, values) : undefined}
       label={isBusy ? "Working…" : label.replace(/ with…$/, "")}
-      isReady={!isBusy && prediction !== undefined && (!isTyped || typed.trim() === expected)}
+      isReady={!isBusy && prediction !== undefined && ids.length > 0}
+      expected={isTyped ? expected : undefined}
       submit={send}
       close={() => (pendingAction.value = undefined)}
     >
@@ -67,14 +68,6 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
         <p>Pawl couldn't check these jobs. If you continue, a job runs even if it is paused or already running.</p>
       ) : null}
       <PausedQuestion paused={paused.size} total={asked.ids.length} isIncluded={withPaused} include={include} />
-      {isTyped ? (
-        <label class="field">
-          <span>
-            Type <b>{expected}</b> to confirm
-          </span>
-          <input type="text" value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} />
-        </label>
-      ) : null}
       {asks.map((ask) => (
         <Ask key={ask.name} ask={ask} value={values[ask.name] ?? ""} set={(text) => setValues((all) => ({ ...all, [ask.name]: text }))} />
       ))}
@@ -85,12 +78,12 @@ export function PromptDialog({ asked }: { readonly asked: PendingAction }) {
 /** Undefined until the node has answered. */
 function usePrediction({ action: { predict }, ids }: PendingAction, values: DialogValues): string | undefined {
   // By choice, so that a slow answer never describes the other one.
-  const choice = String(isFinal(values));
+  const choice = `${isFinal(values)} ${ids.length}`;
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const setText = (text: string): void => setTexts((all) => ({ ...all, [choice]: text }));
   const unknown = "Pawl couldn't check for hooks and children. Any onCancel hook will run, and unfinished children will be cancelled.";
-  useEffect(() => void predict?.(ids, values).then(setText, () => setText(unknown)), [choice]);
-  return predict === undefined ? "" : texts[choice];
+  useEffect(() => void (ids.length > 0 && predict?.(ids, values).then(setText, () => setText(unknown))), [choice]);
+  return predict === undefined || ids.length === 0 ? "" : texts[choice];
 }
 
 type AskProps = { readonly ask: PromptField; readonly value: string; readonly set: (value: string) => void };
@@ -125,8 +118,8 @@ function Ask({ ask, value, set }: AskProps) {
   if (isCheckbox !== true)
     return <Text label={label} value={value} set={set} hint={hint} note={says?.(value) ?? note} isHidden={isHidden === true} />;
   return (
-    <label class="include">
-      <input type="checkbox" checked={value === "on"} onChange={(event) => set(event.currentTarget.checked ? "on" : "")} /> {label}
-    </label>
+    <Checkbox isOn={value === "on"} set={(isOn) => set(isOn ? "on" : "")}>
+      {label}
+    </Checkbox>
   );
 }

@@ -2,6 +2,7 @@
 
 import { operand } from "../../base/values.ts";
 import { startedRun, jobPath, type Action } from "./actions.ts";
+import { timeText } from "./cancellation.ts";
 import { change } from "../app/api.ts";
 import type { DialogValues } from "../cluster/queues.ts";
 import type { Job } from "../app/types.ts";
@@ -43,15 +44,15 @@ export function runWith({ inputs = {} }: Pick<Job, "inputs">, earlier: Job["inpu
   };
 }
 
-/** Skips the next run unless `at` is given. */
-export function skipRun(at?: string): Action {
+/** Skips the next run unless `at` is given. `dueAt` is that run's time, if it is known. */
+export function skipRun(at?: string, dueAt = at): Action {
   const reasonIn = ({ reason = "" }: DialogValues = {}): string => reason.trim();
   return {
     name: `skip ${at ?? "next"}`,
     label: at === undefined ? "Skip next run" : "Skip",
     title: at === undefined ? "Skip the next run of" : "Skip this run of",
     permission: "jobs:write",
-    about: "The run is recorded as skipped. You can undo this until it is due.",
+    about: `The run ${dueAt === undefined ? "" : `${timeText(dueAt)} `}will be recorded as skipped. You can undo this until it is due.`,
     asks: [{ name: "reason", label: "Reason", hint: "disk swap", note: "Shown with the job and kept in its history" }],
     command: (id, typed) => [
       "pawl",

@@ -3,19 +3,11 @@
 import { useState } from "preact/hooks";
 import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
-import { alertWarnings, withAddressHidden, type AlertForm, type SecretStore } from "../../protocol/alert-channels.ts";
-import { alertChannels, type AlertKind } from "./channels.ts";
+import { alertWarnings, withAddressHidden, withAlertName, type AlertForm, type SecretStore } from "../../protocol/alert-channels.ts";
+import { DEFAULT_ALERT, alertChannels, alertCommand, alertDefinition, type AlertKind, type NewAlert as Typed } from "./channels.ts";
 import { change, fetchApi } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
-import {
-  EVENTS,
-  DEFAULT_ALERT,
-  alertCommand,
-  alertDefinition,
-  defaultAlertName,
-  describeMatch,
-  type NewAlert as Typed,
-} from "./describe.ts";
+import { EVENTS, describeMatch } from "./describe.ts";
 import { isObject } from "../../base/values.ts";
 import { Text } from "../editor/text-field.tsx";
 import { textIn, withField, type Fields } from "../editor/draft.ts";
@@ -26,19 +18,19 @@ const secrets: SecretStore = {
   remove: (name) => change("Deleting the alert's address", "DELETE", `/secrets/${name}`),
 };
 
-export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken: readonly string[] }) {
+export function AddAlertForm(props: CreateProps) {
   const [typed, setTyped] = useState<Typed>(DEFAULT_ALERT);
   const needed = ["jobs:write", "settings:write", ...(typed.kind === "command" ? (["shell:write"] as const) : [])] as const;
   const why = needed.map((permission) => disabledReason({ permission })).find((each) => each !== undefined);
   const put = (changes: Partial<Typed>): void => setTyped((previous) => ({ ...previous, ...changes }));
   const { asks, hint } = alertChannels[typed.kind];
-  const name = defaultAlertName(typed.kind, taken);
+  const name = typed.id.trim() || undefined;
   const add = async (): Promise<Notice> => {
-    const alert = typed.id.trim() || name;
     const { state_version: stateVersion } = (await fetchApi<{ state_version?: number }>("/cluster")).body;
-    const submit = (form: AlertForm): Promise<{ job_id: string }> => change("Creating the alert", "POST", "/jobs", form);
-    const naming = { alert, random: Math.random(), stateVersion };
-    const { job_id: id } = await withAddressHidden(alertDefinition({ ...typed, id: alert }), naming, secrets, submit);
+    const submit = (form: AlertForm): Promise<{ job_id: string }> =>
+      withAlertName(name, typed.kind, (id) => change("Creating the alert", "POST", "/jobs", { ...form, job_id: id }));
+    const naming = { alert: name ?? `alert-${typed.kind}`, random: Math.random(), stateVersion };
+    const { job_id: id } = await withAddressHidden(alertDefinition(typed), naming, secrets, submit);
     return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };
   return (
@@ -52,7 +44,7 @@ export function AddAlertForm({ taken, ...props }: CreateProps & { readonly taken
       <Text label={asks} hint={hint} value={typed.target} set={(target) => put({ target })} />
       <Text label="Jobs matching" hint="all, or etl-*" value={typed.pattern} set={(pattern) => put({ pattern })} />
       <Text label="Jobs of type" hint="any" value={typed.type ?? ""} set={(type) => put({ type })} />
-      <Text label="Alert name" hint={name} value={typed.id} set={(id) => put({ id })} />
+      <Text label="Alert name" hint="generated if empty" value={typed.id} set={(id) => put({ id })} />
       <Events on={typed.on} set={(on) => put({ on })} />
       {typed.on.includes("overdue") ? <Text label="Overdue after" hint="30m" value={typed.after} set={(after) => put({ after })} /> : null}
       <SkipChildren isOn={typed.skipsChildren === true} set={(skipsChildren) => put({ skipsChildren })} />

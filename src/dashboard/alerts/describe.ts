@@ -1,10 +1,8 @@
-// Describes an alert's recipient, events and status, and builds the definition and command for a new alert.
+// Describes an alert's recipient, events and status.
 
-import { isObject, operand, typeable } from "../../base/values.ts";
+import { isObject, typeable } from "../../base/values.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";
-import { alertForms, type AlertForm } from "../../protocol/alert-channels.ts";
-import { alertChannels, type AlertKind } from "./channels.ts";
-import { toIsoDuration, shellScriptOf, textIn } from "../editor/draft.ts";
+import { shellScriptOf, textIn } from "../editor/draft.ts";
 import type { Alert } from "../app/types.ts";
 import { formatIsoDuration } from "../../descriptions/humanize.ts";
 
@@ -64,63 +62,4 @@ export function alertStatus({ error, paused, muted_until: muted, pending, told_a
   if (late !== undefined) return { state: "missed", word: "Delivered late" };
   if (pending > 0) return { state: "queued", word: `${pending} to send` };
   return sentAt === null ? { state: "scheduled", word: "Nothing sent yet" } : { state: "completed", word: "Ready" };
-}
-
-/** The alert form's values. An empty string means unset. */
-export type NewAlert = {
-  readonly kind: AlertKind;
-  readonly target: string;
-  readonly on: readonly string[];
-  readonly after: string;
-  readonly pattern: string;
-  readonly type?: string;
-  readonly skipsChildren?: boolean;
-  readonly id: string;
-};
-
-export const DEFAULT_ALERT: NewAlert = { kind: "email", target: "", on: ["failed", "recovered"], after: "30m", pattern: "", id: "" };
-
-/** Returns the default name, chosen the same way as in the CLI. */
-export function defaultAlertName(kind: AlertKind, taken: readonly string[]): string {
-  const names = Array.from({ length: taken.length + 1 }, (_, i) => `alert-${kind}${i === 0 ? "" : `-${i + 1}`}`);
-  return names.find((name) => !taken.includes(name)) ?? "";
-}
-
-export function alertDefinition({
-  kind,
-  target,
-  on,
-  after,
-  pattern,
-  type = "",
-  skipsChildren,
-  id,
-}: NewAlert): AlertForm & { readonly alert: object } {
-  if (target.trim() === "") throw new Error(`${alertChannels[kind].asks} is required`);
-  if (on.length === 0) throw new Error("Choose at least one event");
-  const isOverdue = on.includes("overdue");
-  const iso = toIsoDuration(after);
-  if (isOverdue && iso === undefined) throw new Error("Overdue after: enter a duration, like 30m or 1h 30m");
-  const match = {
-    ...(pattern.trim() !== "" && { job_id: pattern.trim() }),
-    ...(type.trim() !== "" && { job_type: type.trim() }),
-    ...(skipsChildren && { skip_children: true }),
-  };
-  return {
-    ...(id.trim() === "" ? {} : { job_id: id.trim() }),
-    ...alertForms[kind](target.trim()),
-    alert: { on, ...(isOverdue ? { after: iso } : {}), ...(Object.keys(match).length > 0 && { match }) },
-  };
-}
-
-export function alertCommand({ kind, target, on, after, pattern, type = "", skipsChildren, id }: NewAlert): string {
-  const options = [
-    ...["--on", on.join(",")],
-    ...(on.includes("overdue") ? ["--after", after.replaceAll(" ", "")] : []),
-    ...(pattern.trim() === "" ? [] : ["--match", pattern.trim()]),
-    ...(type.trim() === "" ? [] : ["--type", type.trim()]),
-    ...(skipsChildren ? ["--skip-children"] : []),
-    ...[`--${kind}`, target.trim() || alertChannels[kind].hint],
-  ];
-  return typeable(["pawl", "alert", "add", ...(id.trim() === "" ? [] : [operand(id.trim())]), ...options]);
 }

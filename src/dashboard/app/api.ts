@@ -8,6 +8,7 @@ import { QueryClient } from "@tanstack/query-core";
 import { backoffMs } from "../../base/backoff.ts";
 import { stalePathOf } from "../../client/stale-reads.ts";
 import type { ProblemBody } from "./types.ts";
+import { refusalText } from "../format/api-words.ts";
 import { noteNodeTime } from "./node-time.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -206,5 +207,9 @@ export function isNetworkError(error: unknown): boolean {
 
 export function errorMessage(error: unknown): string {
   if (isNetworkError(error)) return "no connection to the node";
+  if (error instanceof Problem)
+    return (error.errors ?? [{ field: error.field ?? "", detail: error.message }])
+      .map(({ field, detail }) => refusalText(field, detail))
+      .join("; ");
   return error instanceof Error ? error.message : String(error);
 }

@@ -4,15 +4,11 @@ import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
 import { option } from "../ui/filter.tsx";
 import { fetchApi } from "../app/api.ts";
-import type { Job, ListedJob } from "../app/types.ts";
+import type { ListedJob } from "../app/types.ts";
 import { Text, type Change } from "./text-field.tsx";
-import { JobLink } from "../ui/page-layout.tsx";
+import { ENDS, type On, type Upstreams } from "./upstream-list.tsx";
 import { nameOf } from "../app/job-names.ts";
 
-export type Upstreams = NonNullable<Job["depends_on"]>;
-type On = NonNullable<Upstreams[number]["on"]>;
-
-export const ENDS: Readonly<Record<On, string>> = { success: "succeeds", failure: "fails", completion: "ends either way" };
 const SUGGESTIONS_MAX = 20;
 const DEBOUNCE_MS = 150;
 const ID_PREFIX = /^[\w.:-]{0,128}$/;
@@ -34,22 +30,24 @@ function useSuggestions(typed: string): readonly string[] {
   return suggestions;
 }
 
-export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams; readonly change: Change }) {
-  const [typed, setTyped] = useState("");
+/** The id in the field counts as the last upstream job, so that saving needs no step that would move the button. */
+export function RunsAfter({ upstreams: all, change }: { readonly upstreams: Upstreams; readonly change: Change }) {
+  const [{ typed, isCounted }, setField] = useState({ typed: "", isCounted: false });
   const suggestions = useSuggestions(typed.trim());
+  const upstreams = isCounted ? all.slice(0, -1) : all;
   const named = new Set(upstreams.map(({ job_id: id }) => id));
   const label = upstreams.length === 0 ? "Runs after" : "And after";
-  const put = (next: Upstreams): void => change({ depends_on: next });
-  const add = (id: string): void => {
-    if (id === "" || named.has(id)) return;
-    put([...upstreams, { job_id: id, on: "success" }]);
-    setTyped("");
+  const put = (listed: Upstreams, text = typed): void => {
+    const id = text.trim();
+    const isNew = id !== "" && !listed.some(({ job_id: other }) => other === id);
+    setField({ typed: text, isCounted: isNew });
+    change({ depends_on: isNew ? [...listed, { job_id: id, on: "success" }] : listed });
   };
-  // Enter adds the typed id. It only submits the form if the field is empty.
+  // Enter adds the typed id to the list. It only submits the form if the field is empty.
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== "Enter" || event.isComposing || typed.trim() === "") return;
     event.preventDefault();
-    add(typed.trim());
+    put(all, "");
   };
   return (
     <>
@@ -78,10 +76,9 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
           </li>
         ))}
       </ul>
-      {/* Leaving the field also adds the typed id. */}
-      <div class="ask" onFocusOut={() => add(typed.trim())} onKeyDown={onKeyDown}>
-        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={setTyped} />
-        <button type="button" aria-disabled={typed.trim() === ""} onClick={() => add(typed.trim())}>
+      <div class="ask" onKeyDown={onKeyDown}>
+        <Text label={label} field="depends_on" hint="job ID" list="upstreams" value={typed} set={(text) => put(upstreams, text)} />
+        <button type="button" aria-disabled={typed.trim() === ""} onClick={() => put(all, "")}>
           Add
         </button>
       </div>
@@ -93,29 +90,5 @@ export function RunsAfter({ upstreams, change }: { readonly upstreams: Upstreams
           ))}
       </datalist>
     </>
-  );
-}
-
-const SHOWN = 6;
-
-export function UpstreamList({ upstreams }: { readonly upstreams: Upstreams }) {
-  const [isExpanded, showAll] = useState(false);
-  const shown = isExpanded || upstreams.length <= SHOWN + 1 ? upstreams : upstreams.slice(0, SHOWN);
-  return (
-    <ul class="upstreams">
-      {shown.map(({ job_id: id, on = "success" }) => (
-        <li key={id}>
-          <JobLink id={id} />
-          <span class="soft">{ENDS[on]}</span>
-        </li>
-      ))}
-      {shown.length === upstreams.length ? null : (
-        <li>
-          <button type="button" class="link soft" onClick={() => showAll(true)}>
-            and {upstreams.length - shown.length} more
-          </button>
-        </li>
-      )}
-    </ul>
   );
 }

@@ -1,6 +1,7 @@
 // Helpers for a job definition being edited: diffing, merging, and converting fields to and from form text.
 
 import { isObject, orElse } from "../../base/values.ts";
+import { joinLabels, splitLabels } from "../../base/label-lists.ts";
 import { durationAmounts } from "../../base/duration.ts";
 import { groupNames, inputFields } from "../../definition/table.ts";
 import type { Job } from "../app/types.ts";
@@ -61,7 +62,7 @@ function merge(original: unknown, mine: unknown, theirs: unknown): unknown {
   return Object.fromEntries(parts.filter(([, value]) => value !== undefined));
 }
 
-export type Difference = { readonly field: string; readonly was: string | undefined; readonly now: string | undefined };
+export type Difference = { readonly field: string; readonly was: unknown; readonly now: unknown };
 
 export function differences(original: unknown, edited: unknown, field = ""): readonly Difference[] {
   if (isSame(original, edited)) return [];
@@ -69,8 +70,7 @@ export function differences(original: unknown, edited: unknown, field = ""): rea
     const names = new Set([...Object.keys(original ?? {}), ...Object.keys(edited ?? {})]);
     return [...names].flatMap((name) => differences(original?.[name], edited?.[name], field === "" ? name : `${field}.${name}`));
   }
-  const text = (value: unknown): string | undefined => (typeof value === "string" ? value : JSON.stringify(value));
-  return [{ field, was: text(original), now: text(edited) }];
+  return [{ field, was: original, now: edited }];
 }
 
 /** Converts "10m", "1h 30m", "1.5 s" or "500 ms" to an ISO 8601 duration. Returns undefined if the text is invalid. */
@@ -110,10 +110,6 @@ export function methodOf({ payload, alert }: { readonly payload?: unknown; reado
   return textIn(payload, "method").toUpperCase() || (hasBody ? "POST" : "GET");
 }
 
-export function isZone(text: string): boolean {
-  return Intl.supportedValuesOf("timeZone").includes(text) || text === "UTC";
-}
-
 /** Returns the script if the payload's argv is ["sh", "-c", script]. */
 export function shellScriptOf(payload: unknown): string | undefined {
   const words = isObject(payload) && Array.isArray(payload["argv"]) ? payload["argv"] : undefined;
@@ -133,12 +129,15 @@ export function withField(value: unknown, name: string, text: string): Fields {
 /** Like "team=billing, tier=1". */
 export function formatLabels(labels: unknown): string {
   return Object.entries(isObject(labels) ? labels : {})
-    .map(([name, value]) => `${name}=${String(value)}`)
+    .map(([name, value]) => joinLabels([`${name}=${String(value)}`]))
     .join(", ");
 }
 
+/** A comma belongs to the value if it has a backslash before it, or if no label follows. */
 export function parseLabels(text: string): Fields | undefined {
-  const parts = text.split(",").filter((part) => part.trim() !== "");
+  const parts: string[] = [];
+  for (const part of splitLabels(text).filter((each) => each.trim() !== ""))
+    parts.push(part.includes("=") || parts.length === 0 ? part : `${parts.pop()},${part}`);
   const pairs = parts.map((part) => /^\s*([^=\s]+)\s*=\s*(.*?)\s*$/.exec(part));
   if (pairs.some((pair) => pair === null)) return undefined;
   return Object.fromEntries(pairs.map((pair) => [pair?.[1], pair?.[2]]));

@@ -1,6 +1,6 @@
 // Maps the server's validation errors to form fields, and rewords them using the form's labels.
 
-import { formatIsoDuration } from "../../descriptions/humanize.ts";
+import { reasonText, refusalText } from "../format/api-words.ts";
 
 export type FieldRefusal = { readonly field: string; readonly detail: string };
 /** Maps each visible field's API name to its label, in display order. */
@@ -31,18 +31,14 @@ export function assignErrors(
   const others: string[] = [];
   for (const { field, detail } of errors) {
     const name = findFormField(field, labels);
-    if (name === undefined) others.push(detail);
+    if (name === undefined) others.push(refusalText(field, detail));
     else if (!placed.has(name)) placed.set(name, reword(field, detail, name, labels));
   }
   return { placed, others };
 }
 
 function reword(field: string, detail: string, name: string, labels: FieldLabels): string {
-  const why = detail.startsWith(`${field}: `) ? detail.slice(field.length + 2) : detail;
-  // Quoted text is user input, so it is left unchanged.
-  const text = why.replace(/"[^"]*"|\b[a-z]+(?:[._][a-z]+)+\b|\bPT?\d\w+/g, (word) => {
-    return labels.has(word) ? `“${labels.get(word)}”` : formatIsoDuration(word);
-  });
+  const text = reasonText(field, detail, labels);
   const part = field.startsWith(`${name}.`) ? field.slice(name.length + 1) : "";
   // If the error is about a named header, label or input, prefix the message with that name. List indexes aren't shown.
   if (/^\D/.test(part) && !name.startsWith("schedule")) return `${part}: ${text}`;

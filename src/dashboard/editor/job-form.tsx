@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { option } from "../ui/filter.tsx";
-import { isObject, typeable, orElse } from "../../base/values.ts";
+import { isObject, typeable, orElse, parseExactJson } from "../../base/values.ts";
 import { isJobId, isSame, targetOf, withField, shellScriptOf, textIn, shellSplit, type Fields } from "./draft.ts";
 import { currentRoute } from "../app/router.ts";
 import { rights } from "../app/session.ts";
@@ -18,8 +18,9 @@ import { MultilineField } from "./multiline-field.tsx";
 import { NextTimes } from "./schedule-preview.tsx";
 import { Request } from "./http-fields.tsx";
 import { BeforeField, ScheduleFields, ScheduleOptions } from "./schedule-fields.tsx";
-import { UpstreamList, RunsAfter, type Upstreams } from "./dependency-field.tsx";
-import { InputsField } from "../jobs/upcoming-runs.tsx";
+import { RunsAfter } from "./dependency-field.tsx";
+import { UpstreamList, type Upstreams } from "./upstream-list.tsx";
+import { inputLines, parseInputs } from "../actions/trigger-skip.ts";
 import { AlertFields } from "../alerts/alert-form.tsx";
 import { describeRecipient } from "../alerts/describe.ts";
 import { nodeNowMs } from "../app/node-time.ts";
@@ -161,6 +162,22 @@ function TypeOptions({ fields, change, chosen }: PartProps & { readonly chosen: 
         <InputsField fields={fields} change={change} />
       </div>
     </Fold>
+  );
+}
+
+function InputsField({ fields, change }: PartProps) {
+  const takesNone = fields["alert"] !== undefined || fields["job_type"] === "email";
+  if (takesNone && fields["inputs"] === undefined) return null;
+  return (
+    <MultilineField
+      label="Inputs"
+      field="inputs"
+      hint="values that you can set for one run, like region=eu"
+      told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
+      read={parseInputs}
+      set={(inputs) => change({ inputs: Object.keys(inputs).length === 0 ? undefined : inputs })}
+      odd="Enter one per line: a name, like month, or a name and its default, like region=eu"
+    />
   );
 }
 
@@ -310,7 +327,7 @@ function Json({ fields, set }: FormProps) {
   const put = (typed: string): void => {
     type(typed);
     try {
-      const value: unknown = JSON.parse(typed);
+      const value = parseExactJson(typed);
       if (!isObject(value)) throw new SyntaxError("a definition must be an object");
       setError(undefined);
       set(value as Fields);

@@ -1,12 +1,12 @@
 // The form fields for a recurring schedule: a recurrence rule, or one or more cron or interval rules, and the options they share.
 
 import { useQuery } from "../app/use-query.ts";
-import { toIsoDuration, isZone, scheduleOf } from "./draft.ts";
+import { toIsoDuration, scheduleOf } from "./draft.ts";
+import { isZone } from "../format/timestamps.ts";
 import type { Job, ListedCalendar } from "../app/types.ts";
 import { formatIsoDuration, typedBefore } from "../../descriptions/humanize.ts";
 import { Choice, DurationField } from "./policy-fields.tsx";
 import { Instant, NumberField, Text, TextArea, useFieldText } from "./text-field.tsx";
-import { CountedFrom } from "../jobs/upcoming-runs.tsx";
 
 type Schedule = NonNullable<Job["schedule"]>;
 type Rule = NonNullable<Schedule["any_of"]>[number];
@@ -79,6 +79,15 @@ export function ScheduleOptions({ schedule, set }: Part<Schedule>) {
       {schedule.when === undefined ? null : <p class="note soft">To combine schedules, separate them with a semicolon.</p>}
     </>
   );
+}
+
+const COUNTED = { clock: "at fixed times", end: "from the end of each run" };
+
+function CountedFrom({ schedule, set }: Part<Schedule>) {
+  if (schedule.every === undefined) return null;
+  const { after_end: isAfterEnd, anchor: _, timezone: __, dst: ___, ...others } = schedule;
+  const put = (way: string): void => set(way === "end" ? { ...others, after_end: true } : others);
+  return <Choice label="Count the interval" value={isAfterEnd === true ? "end" : "clock"} words={COUNTED} set={put} />;
 }
 
 function RuleFields<T extends Rule>(part: RulePart<T>) {

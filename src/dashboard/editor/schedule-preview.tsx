@@ -3,30 +3,24 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { abortableAfter } from "../app/use-query.ts";
-import { fetchApi, isNetworkError } from "../app/api.ts";
+import { isNetworkError } from "../app/api.ts";
 import { clock, date, isZone, moment, nextClockChange } from "../format/timestamps.ts";
 import { lostSinceMs, nowMs } from "../app/live-stats.ts";
 import type { FieldRefusal } from "./field-errors.ts";
 import { zoneName as chosen } from "../app/preferences.ts";
-import type { Job } from "../app/types.ts";
+import { fetchPreviews, settle, SHOWN_RUNS as SHOWN, type Schedule } from "./previews.ts";
 import { duration, fromNow } from "../../descriptions/humanize.ts";
 import { fieldErrorsOf, showPreviewErrors } from "./text-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { nodeNowMs } from "../app/node-time.ts";
 
-type Schedule = NonNullable<Job["schedule"]>;
-type Result = {
-  readonly text?: string;
-  readonly next?: readonly string[];
-  readonly events?: readonly string[];
-  readonly notes?: readonly string[];
-  readonly error?: { readonly detail: string; readonly field?: string };
-};
 type Times = {
   readonly key: string;
   readonly next: readonly string[];
   readonly events?: readonly string[] | undefined;
   readonly around: readonly string[];
+  /** Undefined if the words name their own. */
+  readonly zone?: string | undefined;
   /** Notes for the user, for example that a run is skipped because of a holiday. */
   readonly notes: readonly string[];
   /** The schedule in words. */
@@ -34,7 +28,6 @@ type Times = {
   readonly refusals?: readonly FieldRefusal[];
 };
 
-const SHOWN = 5;
 const AROUND_MS = 86_400_000;
 const DST_NOTICE_MS = 14 * AROUND_MS;
 const DEBOUNCE_MS = 200;
@@ -59,18 +52,16 @@ export function NextTimes(props: NextTimesProps) {
 
 function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   const key = JSON.stringify([schedule, job]);
-  const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
-  // Fall back to UTC while the user is still typing a zone name, because formatting times in an invalid zone would throw.
-  const zone = isZone(named) ? named : "UTC";
   const [times, setTimes] = useState<Times>();
   // Refetch once the earliest previewed time has passed. A run that is due at once has always passed, so go by its event.
   const isPast = Date.parse((times?.events ?? times?.next)?.[0] ?? "") < nowMs.value;
   useEffect(() => {
     return abortableAfter(DEBOUNCE_MS, (signal) => {
-      fetchTimes(job === undefined ? schedule : { ...schedule, job_id: job }, zone, signal).then(
+      fetchTimes(schedule, job, signal).then(
         (found) => setTimes({ key, ...found }),
         // After a network error, keep showing the same times. The banner already reports the error.
-        (error: unknown) => signal.aborted || isNetworkError(error) || setTimes({ key, ...errorResult(error) }),
+        (error: unknown) =>
+          signal.aborted || isNetworkError(error) || setTimes({ key, next: [], around: [], notes: [], refusals: fieldErrorsOf(error) }),
       );
     });
   }, [key, isPast, lostSinceMs.value]);
@@ -90,6 +81,7 @@ function Preview({ schedule, job, hasWords = false, mark }: NextTimesProps) {
   if (times.text === "At boot") return <p class="said-so">When a machine boots</p>;
   if (schedule.when !== undefined && times.next.length === 0 && times.text?.startsWith("Once")) return <p class="said-so">Immediately</p>;
   if (times.next.length === 0) return <p class="note failed">This schedule has no future runs.</p>;
+  const { zone = chosen.value } = times;
   return (
     <>
       {hasWords ? <p class="said-so">{times.text}</p> : null}
@@ -131,32 +123,14 @@ export function RunTimes({
   );
 }
 
-async function fetchTimes(
-  schedule: Schedule & { readonly job_id?: string },
-  zone: string,
-  signal: AbortSignal,
-): Promise<Omit<Times, "key">> {
-  const change = imminentChange(zone);
-  const requests = [
-    { ...schedule, count: SHOWN },
-    ...(change === undefined ? [] : [{ ...schedule, after: new Date(change.atMs - AROUND_MS).toISOString(), count: SHOWN }]),
-  ];
-  const { body } = await fetchApi<{ results: Result[] }>("/schedules/preview", { method: "POST", body: { schedules: requests }, signal });
-  const [first, second] = body.results;
-  const { next = [], events, notes = [], text, error } = first ?? {};
-  // Saving drops the job's DST policy if the new words have no local time, so the preview does too.
-  const { dst, ...rest } = schedule;
-  if (error?.field === "dst" && dst !== undefined && rest.when !== undefined) return fetchTimes(rest, zone, signal);
-  const field = [undefined, "schedule"].includes(error?.field) ? "schedule" : `schedule.${error?.field}`;
-  const refused = error === undefined ? {} : { refusals: [{ field, detail: error.detail }] };
-  return { next, events, around: second?.next ?? [], notes, ...(text === undefined ? {} : { text }), ...refused };
-}
-
-/** The preview API reports fields like schedules.0.cron, so convert them to the form's names. */
-function errorResult(error: unknown): Omit<Times, "key"> {
-  const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
-  const refusals = fieldErrorsOf(error).map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
-  return { next: [], around: [], notes: [], refusals };
+async function fetchTimes(typed: Schedule, job: string | undefined, signal: AbortSignal): Promise<Omit<Times, "key">> {
+  const { schedule, next = [], notes = [], ...preview } = await settle(typed, job, signal);
+  const named = schedule.timezone ?? schedule.any_of?.find(({ timezone }) => timezone !== undefined)?.timezone ?? "UTC";
+  const zone = schedule.timezone === typed.timezone && isZone(named) ? named : undefined;
+  const change = zone && imminentChange(zone);
+  const request = change && { ...schedule, job_id: job, after: new Date(change.atMs - AROUND_MS).toISOString(), count: SHOWN };
+  const [around] = request ? await fetchPreviews([request], signal) : [];
+  return { ...preview, next, notes, zone, around: around?.next ?? [] };
 }
 
 function imminentChange(zone: string): ReturnType<typeof nextClockChange> {

@@ -26,10 +26,12 @@ function onScreen(errors: readonly FieldRefusal[]): ReturnType<typeof assignErro
 }
 
 export function fieldErrorsOf(failure: unknown): readonly FieldRefusal[] {
-  const detail = errorMessage(failure);
-  if (!(failure instanceof Problem)) return [{ field: "", detail }];
+  if (!(failure instanceof Problem)) return [{ field: "", detail: errorMessage(failure) }];
   if (failure.code === "exists") return [{ field: "job_id", detail: "A job with this name already exists" }];
-  return failure.errors ?? [{ field: failure.field ?? "", detail }];
+  // A preview reports fields like schedules.0.cron.
+  const own = (text: string): string => text.replace(/^schedules\.\d+/, "schedule");
+  const errors = failure.errors ?? [{ field: failure.field ?? "", detail: failure.message }];
+  return errors.map(({ field, detail }) => ({ field: own(field), detail: own(detail) }));
 }
 
 /** Shows each error at its field and focuses the first such field. Returns a summary, including errors that match no field. */

@@ -12,7 +12,7 @@ import { Copy } from "../ui/copy-command.tsx";
 import { outcomeRows } from "../editor/exit-code-fields.tsx";
 import { FactList, type FactRow } from "../ui/description-list.tsx";
 import { describeEvents, describeMatch } from "../alerts/describe.ts";
-import { UpstreamList } from "../editor/dependency-field.tsx";
+import { UpstreamList } from "../editor/upstream-list.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { inputLines } from "../actions/trigger-skip.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";

@@ -1,9 +1,10 @@
-// Erases finished jobs, by their ids or by a label. The dialog shows a dry run first, with whatever would keep its data.
+// Erases jobs, by their ids or by a label. The dialog shows a dry run first, with whatever would keep its data.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { operand, typeable } from "../../base/values.ts";
-import { eraseAll, type EraseOutcome, type EraseSelection } from "../../client/erasures.ts";
+import { eraseAll, type AwaitJob, type EraseOutcome, type EraseSelection } from "../../client/erasures.ts";
+import { erasureLimits } from "../../limits/erasure.ts";
 import { erasureGaps, firstGaps } from "../../protocol/erasure-gaps.ts";
 import type { Filters } from "../actions/bulk-operations.ts";
 import { disabledReason, notice } from "../actions/run-action.ts";
@@ -12,9 +13,10 @@ import { nameOf } from "../app/job-names.ts";
 import { noteErasure } from "../app/live-stats.ts";
 import type { ListedJob } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
-import { DialogButton, FormDialog } from "../ui/form-dialog.tsx";
+import { labelsIn } from "../ui/facets.ts";
+import { Checkbox, DialogButton, FormDialog } from "../ui/form-dialog.tsx";
 
-type Erasable = Pick<ListedJob, "job_id" | "job_type" | "ancestors" | "namespace" | "status">;
+type Erasable = Pick<ListedJob, "job_id" | "job_type" | "ancestors" | "namespace" | "status" | "schedule">;
 type Target = { readonly name: string; readonly selections: readonly EraseSelection[] };
 type Outcome = Required<Pick<EraseOutcome, "erased" | "refused" | "left" | "warnings">>;
 
@@ -23,7 +25,7 @@ const SHOWN_MAX = 8;
 const RELATIVES = "Erase parents and summaries too";
 
 const mayErase = ({ namespace }: Erasable): boolean => disabledReason({ permission: "jobs:erase" }, namespace) === undefined;
-const isErasable = (job: Erasable): boolean => FINISHED.includes(job.status) && mayErase(job);
+const isErasable = (job: Erasable): boolean => (job.schedule === null || FINISHED.includes(job.status)) && mayErase(job);
 
 function byIds(jobs: readonly Erasable[]): Target {
   const name = jobs.length === 1 ? nameOf(jobs[0] as Erasable) : count(jobs.length, "job");
@@ -32,7 +34,7 @@ function byIds(jobs: readonly Erasable[]): Target {
 
 /** Returns undefined if the list has a filter that an erasure lacks, since that would take more than the list shows. */
 function byLabel({ label, namespace, type, ...others }: Filters): Target | undefined {
-  if (!label.includes("=") || Object.values(others).some((value) => value !== "")) return undefined;
+  if (!label.includes("=") || labelsIn(label).length > 1 || Object.values(others).some((value) => value !== "")) return undefined;
   return { name: `the jobs with ${label}`, selections: [{ label, namespace: namespace || undefined, job_type: type || undefined }] };
 }
 
@@ -64,27 +66,27 @@ export function EraseSelectedButton({ jobs, filters, after }: SelectedProps): Co
 function EraseDialog({ close, after, ...given }: Target & { readonly close: () => void; readonly after?: () => void }): ComponentChildren {
   // What is erased must be what the dry run showed, even if the list changes meanwhile.
   const [target] = useState(given);
-  const [thorough, setThorough] = useState(false);
+  const [options, setOptions] = useState({ thorough: false, cancel: false });
   const [preview, setPreview] = useState<Outcome>();
   const [error, setError] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
     let isCurrent = true;
-    erase(target, { thorough, dry_run: true }).then(
+    erase(target, { ...options, dry_run: true }).then(
       (outcome) => isCurrent && setPreview(outcome),
       (thrown: unknown) => isCurrent && setError(errorMessage(thrown)),
     );
     return () => void (isCurrent = false);
-  }, [thorough]);
-  const toggle = (): void => {
+  }, [options]);
+  const choose = (choice: Partial<typeof options>): void => {
     setPreview(undefined);
     setError(undefined);
-    setThorough(!thorough);
+    setOptions({ ...options, ...choice });
   };
   const submit = async (): Promise<void> => {
     setBusy(true);
     try {
-      report(await erase(target, { thorough }));
+      report(await erase(target, options, jobWaiter(close)));
       close();
       after?.();
     } catch (thrown) {
@@ -99,7 +101,7 @@ function EraseDialog({ close, after, ...given }: Target & { readonly close: () =
     <FormDialog
       title={`Erase the data of ${target.name}?`}
       error={error}
-      command={commandFor(target, thorough)}
+      command={commandFor(target, options)}
       label={preview === undefined ? "Erase" : `Erase ${count(preview.erased.length, "job")}`}
       isReady={!isBusy && preview !== undefined}
       submit={submit}
@@ -109,20 +111,35 @@ function EraseDialog({ close, after, ...given }: Target & { readonly close: () =
         This removes payloads, steps, results, errors and output, also those of children and hooks. A failed job leaves Failures, and can't
         be run again. You can't undo this.
       </p>
-      <label class="include">
-        <input type="checkbox" checked={thorough} onChange={toggle} /> {RELATIVES}
-      </label>
+      <Checkbox isOn={options.cancel} set={(cancel) => choose({ cancel })}>
+        Cancel unfinished jobs permanently first, which runs their onCancel hooks
+      </Checkbox>
+      <Checkbox isOn={options.thorough} set={(thorough) => choose({ thorough })}>
+        {RELATIVES}
+      </Checkbox>
       <Lines title="These jobs will be erased:" lines={preview?.erased.map((id) => nameOf(id))} />
       <Lines title="The erasure will be incomplete:" lines={preview && gapsOf(preview)} />
     </FormDialog>
   );
 }
 
-function commandFor({ selections: [first, second] }: Target, isThorough: boolean): string | undefined {
+/** A cancelled job's attempt or hook may take long, so a notice takes the dialog's place. */
+function jobWaiter(close: () => void): AwaitJob {
+  let polls = 0;
+  return async (jobId) => {
+    if (polls++ === 0) close();
+    notice.value = { text: `The erasure is waiting for ${nameOf(jobId)} to end. Keep this page open…` };
+    await new Promise((resolve) => setTimeout(resolve, erasureLimits.pollMs));
+    return polls * erasureLimits.pollMs <= erasureLimits.attemptsWaitMs;
+  };
+}
+
+function commandFor({ selections: [first, second] }: Target, options: Readonly<Record<string, boolean>>): string | undefined {
   if (first === undefined || second !== undefined) return undefined;
   const { job_id: id, label, namespace, job_type: type } = first;
   const flags = Object.entries({ label, namespace, type }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
-  return typeable(["pawl", "job", "erase", ...(id === undefined ? flags : [operand(id)]), ...(isThorough ? ["--thorough"] : [])]);
+  const chosen = Object.keys(options).flatMap((name) => (options[name] ? `--${name}` : []));
+  return typeable(["pawl", "job", "erase", ...(id === undefined ? flags : [operand(id)]), ...chosen]);
 }
 
 function gapsOf({ left, ...others }: Outcome): string[] {
@@ -138,7 +155,7 @@ function report(outcome: Outcome): void {
 }
 
 /** One job that is refused doesn't stop the others. A job that one selection leaves, another may take. */
-async function erase({ name, selections }: Target, options: EraseSelection): Promise<Outcome> {
+async function erase({ name, selections }: Target, options: EraseSelection, awaitJob?: AwaitJob): Promise<Outcome> {
   const send = async <T,>({ body }: { readonly body?: unknown }): Promise<T> =>
     options.dry_run
       ? (await fetchApi<T>("/erasures", { method: "POST", body })).body
@@ -149,7 +166,7 @@ async function erase({ name, selections }: Target, options: EraseSelection): Pro
       if (selections.length === 1 || !(thrown instanceof Problem) || thrown.field !== "job_id") throw thrown;
       return { erased: [], refused: [{ job_id: selection.job_id ?? "", code: thrown.code, message: thrown.message }] };
     };
-    all.push(await eraseAll(send, { ...selection, ...options }).catch(refusal));
+    all.push(await eraseAll(send, { ...selection, ...options }, awaitJob).catch(refusal));
   }
   const erased = new Set(all.flatMap((each) => each.erased));
   const staying = <T extends { readonly job_id: string }>(jobs: readonly T[]): T[] => [

@@ -2,6 +2,7 @@
 
 import type { Static } from "typebox";
 import type { revisionsResponse } from "../../protocol/revisions.ts";
+import { fieldLabel, valueText } from "../format/api-words.ts";
 import { isBad, isOpen } from "./last-run.ts";
 import type { Execution } from "../app/types.ts";
 
@@ -13,28 +14,16 @@ export type Differences = Pick<Revision, "changes" | "more">;
 export type RunRow = { readonly newest: Execution; oldest: Execution; count: number };
 export type TimelineEntry = { readonly revision: Revision } | RunRow;
 
-const FIELDS: Readonly<Record<string, string>> = {
-  "payload.url": "URL",
-  "payload.argv": "command",
-  "schedule.every": "interval",
-  "schedule.rrule": "rule",
-  "schedule.at": "time",
-  "schedule.before": "lead time",
-  expires: "expiry",
-  "schedule.timezone": "time zone",
-  schedule_time: "time",
-  job_type: "type",
-};
 /** Changes to these fields can't make a run fail. */
 const HARMLESS = /^(?:description|owner|labels)(?:\.|$)/;
 
-export function fieldLabel(field: string): string {
-  return Object.hasOwn(FIELDS, field) ? (FIELDS[field] as string) : field.replace(/^(?:schedule|payload)\./, "");
+export function visibleChanges(changes: Differences["changes"]): Differences["changes"] {
+  return changes.filter(({ field, from, to, hidden }) => hidden || valueText(field, from, String) !== valueText(field, to, String));
 }
 
 /** Like "the URL", "the URL and the timeout" or "5 fields". */
 export function describeFields({ changes, more = 0 }: Differences): string {
-  const names = changes.map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldLabel(field)}`);
+  const names = visibleChanges(changes).map(({ field }) => `the ${field === "schedule.cron" ? "schedule" : fieldLabel(field)}`);
   return names.length > 2 ? `${names.length + more} fields` : names.join(" and ");
 }
 

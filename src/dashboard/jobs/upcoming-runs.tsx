@@ -1,38 +1,33 @@
-// Shows a job's upcoming and skipped runs. Also has the form fields for the job's `inputs` and `after_end` settings.
+// Shows a job's upcoming and skipped runs.
 
 import { useState } from "preact/hooks";
+import { useNextRun } from "../editor/previews.ts";
 import { NextTimes, RunTimes, type PlannedRun } from "../editor/schedule-preview.tsx";
-import type { Fields } from "../editor/draft.ts";
 import { nowMs } from "../app/live-stats.ts";
-import { inputLines, parseInputs, skipRun, undoSkip } from "../actions/trigger-skip.ts";
+import { skipRun, undoSkip } from "../actions/trigger-skip.ts";
 import { jobPath } from "../actions/actions.ts";
 import { useQuery } from "../app/use-query.ts";
 import type { Job } from "../app/types.ts";
 import { fromNow } from "../../descriptions/humanize.ts";
 import { ActionButton } from "../actions/buttons.tsx";
-import { Choice } from "../editor/policy-fields.tsx";
-import type { Change } from "../editor/text-field.tsx";
 import { QueryStatus, Section } from "../ui/page-layout.tsx";
-import { MultilineField } from "../editor/multiline-field.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { triggerAction } from "../actions/offered-actions.ts";
 
 type JobProps = { readonly job: Job };
-type Schedule = NonNullable<Job["schedule"]>;
 
 export function OneRunButtons({ job }: JobProps) {
   const withInputs = job.inputs && triggerAction(job, {});
+  const next = useNextRun(job);
   // An event's time doesn't tell whether its run is the next one.
-  const isNextSkipped = job.skips?.some(
-    ({ at, is_event: isEvent }) => isEvent || at === null || job.next_run === null || at < job.next_run,
-  );
-  const hasNext = job.next_run !== null || (job.schedule?.after_end === true && job.running > 0);
+  const isNextSkipped = job.skips?.some(({ at, is_event: isEvent }) => isEvent || at === null || next === undefined || at <= next);
+  const hasNext = next !== undefined || (job.schedule?.after_end === true && job.running > 0);
   const canSkip = hasNext && !isNextSkipped && job.depends_on === undefined && job.alert === undefined;
   const shared = { ids: [job.job_id], spaces: job.namespace };
   return (
     <>
       {withInputs === undefined ? null : <ActionButton action={withInputs} {...shared} />}
-      {canSkip ? <ActionButton action={skipRun()} {...shared} /> : null}
+      {canSkip ? <ActionButton action={skipRun(undefined, next)} {...shared} /> : null}
     </>
   );
 }
@@ -108,29 +103,4 @@ function NextAfterEnd({ job: { next_run: next, schedule_text: text, status } }: 
       <p class="note soft">Then {text}.</p>
     </>
   );
-}
-
-export function InputsField({ fields, change }: { readonly fields: Fields; readonly change: Change }) {
-  const takesNone = fields["alert"] !== undefined || fields["job_type"] === "email";
-  if (takesNone && fields["inputs"] === undefined) return null;
-  return (
-    <MultilineField
-      label="Inputs"
-      field="inputs"
-      hint="values that you can set for one run, like region=eu"
-      told={inputLines(fields["inputs"] as Job["inputs"]).join("\n")}
-      read={parseInputs}
-      set={(inputs) => change({ inputs: Object.keys(inputs).length === 0 ? undefined : inputs })}
-      odd="Enter one per line: a name, like month, or a name and its default, like region=eu"
-    />
-  );
-}
-
-const COUNTED = { clock: "at fixed times", end: "from the end of each run" };
-
-export function CountedFrom({ schedule, set }: { readonly schedule: Schedule; readonly set: (schedule: Schedule) => void }) {
-  if (schedule.every === undefined) return null;
-  const { after_end: isAfterEnd, anchor: _, timezone: __, dst: ___, ...others } = schedule;
-  const put = (way: string): void => set(way === "end" ? { ...others, after_end: true } : others);
-  return <Choice label="Count the interval" value={isAfterEnd === true ? "end" : "clock"} words={COUNTED} set={put} />;
 }

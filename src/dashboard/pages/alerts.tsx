@@ -33,7 +33,7 @@ export function Alerts() {
   const defined = useDefinitions(ids);
   const add = alerts && (
     <DialogButton label="Add an alert" look="first">
-      {(close) => <AddAlertForm taken={alerts.map(idOf)} close={close} />}
+      {(close) => <AddAlertForm close={close} />}
     </DialogButton>
   );
   return (
@@ -170,6 +170,7 @@ function Row({ alert, defined: { payload, namespace } = {}, isGone }: RowProps) 
           <a class="button small" href={to(["jobs", id, "edit"])}>
             Edit
           </a>
+          {alert.paused ? <ActionButton action={jobActions.resume} {...shared} /> : null}
           <ActionButton action={alertActions.test} {...shared} />
           <Menu label={`More actions for ${id}`}>
             <ActionButton action={alertActions[muted === null ? "mute" : "unmute"]} {...shared} />

@@ -3,17 +3,16 @@
 import { useMemo, useState } from "preact/hooks";
 import { askPages, errorMessage } from "../app/api.ts";
 import { BOOKS, PAGE, auditCommand, auditQuery, bookQueries, mergeBooks } from "../access/audit-records.ts";
-import { toDateTimeInput, linkedDescription, describeOrigin, describeAction } from "../access/audit-records.ts";
+import { linkedDescription, describeOrigin, describeAction } from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
 import { useStableList } from "../app/stable-list.ts";
-import { parseLocalTime } from "../format/timestamps.ts";
+import { Instant } from "../editor/text-field.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
 import { Filter, SearchFilter } from "../ui/filter.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
-import { zone, zoneLabel } from "../app/preferences.ts";
 import type { AuditRecord } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
 import { useLoader } from "../app/use-query.ts";
@@ -81,26 +80,17 @@ function headline(records: readonly AuditRecord[] | undefined, query: URLSearchP
 
 function Filters({ query }: { readonly query: URLSearchParams }) {
   const when = (name: string, label: string) => (
-    <label class={query.has(name) ? "filter on" : "filter"}>
-      <span>{label}</span>
-      <input
-        type="datetime-local"
-        value={toDateTimeInput(query.get(name), zone.value)}
-        onChange={(event) => {
-          const atMs = parseLocalTime(event.currentTarget.value, zone.value);
-          updateQuery({ [name]: atMs === undefined ? undefined : new Date(atMs).toISOString(), cursor: undefined });
-        }}
-      />
-    </label>
+    <Instant label={label} value={query.get(name) ?? ""} set={(instant) => updateQuery({ [name]: instant, cursor: undefined })} />
   );
+  // In a form, a typed time would count as unsaved input.
   return (
-    <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
-      <SearchFilter id="find" label="User or token" name="who" value={query.get("who") ?? ""} />
+    <div class="filters" role="search">
+      <SearchFilter id="find" label="Search" hint="Search by name or action" name="q" value={query.get("q") ?? ""} />
+      {query.has("who") ? <Filter label="By" name="who" value={query.get("who") ?? ""} words={[]} any="anyone" /> : null}
       <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={BOOKS} any="everything" />
       {when("from", "From")}
       {when("to", "To")}
-      <span class="soft wide">{zoneLabel.value}</span>
-    </form>
+    </div>
   );
 }
 

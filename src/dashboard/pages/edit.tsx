@@ -1,29 +1,29 @@
 // The pages for creating and editing a job. If the job has changed since it was loaded, saving fails and both versions are shown.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { operand, orElse, type CommandWord } from "../../base/values.ts";
+import { joinWithAnd, operand, orElse, type CommandWord } from "../../base/values.ts";
 import { runsPrograms } from "../../jobs/access.ts";
 import { Problem, fetchApi, change, errorMessage } from "../app/api.ts";
 import { disabledReason, notice, start as startAction } from "../actions/run-action.ts";
 import { definitionCommand } from "../editor/cli-command.ts";
 import { changesOf, definitionOf, differences, shellScriptOf, rebaseDraft, textIn, type Fields } from "../editor/draft.ts";
-import { DataTable } from "../ui/data-table.tsx";
+import { Changes, outcomeOf, PlannedChanges, type Base } from "../editor/changes.tsx";
+import { settle, type Schedule } from "../editor/previews.ts";
+import { fieldLabel } from "../format/api-words.ts";
+import { timeText } from "../actions/cancellation.ts";
 import { Command } from "../ui/copy-command.tsx";
 import { fieldErrorsOf, showFieldErrors, findInvalidInput } from "../editor/text-field.tsx";
 import { FORM_ID, JobForm } from "../editor/job-form.tsx";
-import { ErrorText, Head, JobLink, Link, Section } from "../ui/page-layout.tsx";
+import { ErrorText, Head, JobLink, Link } from "../ui/page-layout.tsx";
 import { Managed } from "../jobs/managed-banner.tsx";
 import { navigateAfterSave, currentRoute, to } from "../app/router.ts";
 import { localZone } from "../app/preferences.ts";
 import type { Job } from "../app/types.ts";
-import { count } from "../../descriptions/humanize.ts";
 import { nameOf } from "../app/job-names.ts";
 import { isOneOff } from "../actions/offered-actions.ts";
 import { jobPath, type Action } from "../actions/actions.ts";
 import { nodeNowMs } from "../app/node-time.ts";
 import { urlSecretOf } from "../../definition/secret-addresses.ts";
-
-type Base = { readonly was: Fields; readonly etag: string | undefined; readonly namespace: string; readonly manager?: string | undefined };
 
 const EMPTY: Fields = { job_type: "http", schedule: { when: "every hour", timezone: localZone }, payload: { method: "GET", url: "" } };
 const needsWrite = { permission: "jobs:write" } as const;
@@ -31,10 +31,9 @@ const needsWrite = { permission: "jobs:write" } as const;
 const needsShell = { permission: "shell:write" } as const;
 const COMMAND_FIELDS = ["job_type", "payload"];
 
-async function loadJob(id: string): Promise<Base & { readonly isPaused: boolean; readonly hasRun: boolean }> {
-  const { body, etag } = await fetchApi<Job>(`/jobs/${encodeURIComponent(id)}`);
-  const { namespace, managed_by: manager, paused: isPaused = false } = body;
-  return { was: definitionOf(body), etag, namespace, manager, isPaused, hasRun: isOneOff(body) && body.execution_id !== null };
+async function loadJob(id: string): Promise<Base> {
+  const { body: job, etag } = await fetchApi<Job>(jobPath(id));
+  return { job, was: definitionOf(job), etag };
 }
 
 /** If nothing says when the job should run, schedules it for now, as `pawl job add` does. */
@@ -63,9 +62,9 @@ function NewLike({ like }: { readonly like: string | null }) {
   useEffect(() => {
     if (like !== null)
       loadJob(like).then(
-        ({ was, namespace, isPaused, hasRun }) => {
-          start({ ...was, namespace, ...(isPaused && { paused: true }) });
-          setRepeat(hasRun);
+        ({ was, job }) => {
+          start({ ...was, namespace: job.namespace, ...(job.paused && { paused: true }) });
+          setRepeat(isOneOff(job) && job.execution_id !== null);
         },
         (failure: unknown) => setError(errorMessage(failure)),
       );
@@ -75,7 +74,9 @@ function NewLike({ like }: { readonly like: string | null }) {
     setError(invalid);
     if (invalid !== undefined) return;
     try {
-      const { job_id: id } = await change<{ job_id: string }>("Creating the job", "POST", "/jobs", withTime(fields ?? {}));
+      const typed = fields?.["schedule"] as Schedule | undefined;
+      const settled = typed?.when !== undefined && { schedule: (await settle(typed, undefined)).schedule };
+      const { job_id: id } = await change<{ job_id: string }>("Creating the job", "POST", "/jobs", withTime({ ...fields, ...settled }));
       notice.value = { text: `${nameOf({ job_id: id, job_type: textIn(fields, "job_type") })} was created.` };
       navigateAfterSave(to(["jobs", id]));
     } catch (failure) {
@@ -124,9 +125,9 @@ function EditHead({ id }: { readonly id: string }) {
   );
 }
 
-type ConflictProps = { readonly was: Fields; readonly mine: Fields; readonly theirs: Fields; readonly settle: (isMine: boolean) => void };
+type ConflictProps = { readonly was: Fields; readonly mine: Fields; readonly theirs: Fields; readonly resolve: (isMine: boolean) => void };
 
-function Conflict({ was, mine, theirs, settle }: ConflictProps) {
+function Conflict({ was, mine, theirs, resolve }: ConflictProps) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => box.current?.focus(), []);
   const changed = new Set(differences(was, theirs).map(({ field }) => field));
@@ -135,14 +136,14 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
     <div ref={box} class="why" role="alert" tabIndex={-1}>
       <p>
         <b>Someone else changed this job while you were editing.</b> Your changes haven't been saved.
-        {replaced.length === 0 ? "" : ` If you reapply them, they overwrite the other changes to ${replaced.join(", ")}.`}
+        {replaced.length === 0 ? "" : ` If you reapply them, they overwrite the other changes to ${replaced.map(fieldLabel).join(", ")}.`}
       </p>
       <Changes title="What they changed" was={was} now={theirs} />
       <div class="acts">
-        <button type="button" class="first" onClick={() => settle(true)}>
+        <button type="button" class="first" onClick={() => resolve(true)}>
           Reapply my changes
         </button>
-        <button type="button" onClick={() => settle(false)}>
+        <button type="button" onClick={() => resolve(false)}>
           Discard my changes
         </button>
       </div>
@@ -151,7 +152,7 @@ function Conflict({ was, mine, theirs, settle }: ConflictProps) {
 }
 
 /** It asks first if a new time would add a second run. The run may have begun since the form was loaded. */
-async function updateAction(id: string, changes: Fields, etag: string | undefined): Promise<Action> {
+async function updateAction(id: string, changes: Fields, etag: string | undefined, lapsing: readonly string[]): Promise<Action> {
   const isRescheduled = "schedule" in changes || "schedule_time" in changes;
   const warning = isRescheduled && (await fetchApi<Job>(`${jobPath(id)}?actions=true`)).body.reschedule_warning;
   return {
@@ -163,7 +164,8 @@ async function updateAction(id: string, changes: Fields, etag: string | undefine
     command: () => ["pawl", "job", "update", operand(id), "--file", "-"],
     call: async () => {
       await change(`Updating ${nameOf(id)}`, "PUT", jobPath(id), changes, etag === undefined ? {} : { "if-match": etag });
-      return { text: `${nameOf(id)} was updated.` };
+      const skips = lapsing.length === 0 ? "" : ` It is no longer due ${joinWithAnd(lapsing.map(timeText))}, so it skips nothing then.`;
+      return { text: `${nameOf(id)} was updated.${skips}` };
     },
   };
 }
@@ -194,9 +196,11 @@ export function Edit() {
   const save = async (): Promise<void> => {
     const invalid = validate(fields);
     setError(invalid);
-    if (invalid !== undefined || base === undefined || !isChanged) return;
+    if (invalid !== undefined || base === undefined || fields === undefined || !isChanged) return;
     try {
-      const action = await updateAction(id, changes, base.etag);
+      const { saved, lapsing, refusals } = await outcomeOf(base, fields);
+      if (refusals !== undefined) return setError(showFieldErrors(refusals));
+      const action = await updateAction(id, changesOf(base.was, saved), base.etag, lapsing);
       if (action.asks !== undefined) return startAction({ ...action, showFailure }, [id], () => navigateAfterSave(back));
       notice.value = await action.call(id);
       navigateAfterSave(back);
@@ -205,7 +209,7 @@ export function Edit() {
     }
   };
   /** Resolves a conflict by reapplying the user's edits to the latest version, or discarding them. */
-  const settle = (isMine: boolean): void => {
+  const resolve = (isMine: boolean): void => {
     if (base === undefined || theirs === undefined || fields === undefined) return;
     start(theirs);
     set(isMine ? rebaseDraft(base.was, fields, theirs.was) : theirs.was);
@@ -214,17 +218,17 @@ export function Edit() {
   return (
     <>
       <EditHead id={id} />
-      <Managed name={base?.manager} />
+      <Managed name={base?.job.managed_by} />
       {fields === undefined ? null : <JobForm key={base?.etag} fields={fields} set={set} isChanged={isChanged} />}
-      {base === undefined || fields === undefined ? null : <Changes title="What will change" was={base.was} now={fields} />}
-      {theirs && base && fields ? <Conflict was={base.was} mine={fields} theirs={theirs.was} settle={settle} /> : null}
+      {base === undefined || fields === undefined ? null : <PlannedChanges base={base} fields={fields} />}
+      {theirs && base && fields ? <Conflict was={base.was} mine={fields} theirs={theirs.was} resolve={resolve} /> : null}
       <Save
         error={error}
         label={isChanged ? "Save" : "No changes"}
         save={save}
         back={back}
         isOff={!isChanged || theirs !== undefined}
-        space={base?.namespace}
+        space={base?.job.namespace}
         isCommand={runsPrograms(textIn(fields, "job_type")) && COMMAND_FIELDS.some((name) => Object.hasOwn(changes, name))}
       />
       {isChanged ? <CliCommand words={["pawl", "job", "update", operand(id)]} body={changes} /> : null}
@@ -263,30 +267,6 @@ function Save({ error, label, save, back, isOff = false, space, isCommand }: Sav
       </a>
       {why === undefined ? null : <span class="soft">{why}</span>}
     </div>
-  );
-}
-
-function Changes({ title, was, now }: { readonly title: string; readonly was: Fields; readonly now: Fields }) {
-  const found = differences(was, now);
-  if (found.length === 0) return null;
-  return (
-    <Section title={title} note={count(found.length, "field")}>
-      <DataTable class="stack changes" names={["Field", "Before", "After"]}>
-        {found.map(({ field, was: before, now: after }) => (
-          <tr key={field}>
-            <td class="fit">
-              <b>{field}</b>
-            </td>
-            <td>
-              <del>{before ?? "not set"}</del>
-            </td>
-            <td>
-              <ins>{after ?? "not set"}</ins>
-            </td>
-          </tr>
-        ))}
-      </DataTable>
-    </Section>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { Fragment } from "preact";
 import { useEffect, useState, type Dispatch, type StateUpdater } from "preact/hooks";
+import { splitLabels } from "../../base/label-lists.ts";
 import { typeable } from "../../base/values.ts";
 import { deadLetterActions, giveUpActions, redriveChoices } from "../actions/dead-letter-actions.ts";
 import { errorMessage } from "../app/api.ts";
@@ -260,10 +261,11 @@ function Bulk({ picked, all, filters, pick }: BulkProps) {
   );
 }
 
-function Commands({ filters: { job_type: type = "", child, ...others } }: { readonly filters: LetterFilters }) {
+function Commands({ filters: { job_type: type = "", child, labels = "", ...others } }: { readonly filters: LetterFilters }) {
   const options = Object.entries({ ...others, type }).flatMap(([name, value]) =>
     value === "" ? [] : [`--${name.replace("_", "-")}`, value],
   );
+  if (labels) options.push(...splitLabels(labels).flatMap((label) => ["--label", label]));
   if (child) options.push(child === "true" ? "--only-children" : "--skip-children");
   return (
     <details class="commands">

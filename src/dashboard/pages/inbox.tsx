@@ -1,5 +1,6 @@
 // The pages for the `pawl dev` inbox: the list of captured emails, and a single email. They only exist on nodes with an inbox.
 
+import type { ComponentChildren } from "preact";
 import type { Static } from "typebox";
 import { DataTable } from "../ui/data-table.tsx";
 import type { listedMails, wholeMail } from "../../api/routes/inbox.ts";
@@ -61,6 +62,19 @@ function Mails({ mails }: { readonly mails: ListedMails }) {
   );
 }
 
+/** An alert names each failed run. It has no link of its own, because `pawl dev` listens on a loopback address. */
+function withLinks(text: string): ComponentChildren {
+  return text.split(/(?<=^Run )([a-z\d]+-[a-z\d]+)\b/m).map((part, at) =>
+    at % 2 === 0 ? (
+      part
+    ) : (
+      <a key={at} href={to(["executions", part])}>
+        {part}
+      </a>
+    ),
+  );
+}
+
 export function Mail() {
   const [, id = ""] = currentRoute.value.parts;
   const result = useQuery<Static<typeof wholeMail>>(`/inbox/${encodeURIComponent(id)}`, 0);
@@ -86,7 +100,7 @@ export function Mail() {
               ],
             ]}
           />
-          <pre>{mail.text}</pre>
+          <pre>{withLinks(mail.text)}</pre>
           {mail.truncated ? <Empty>This email was too long for the inbox and was truncated.</Empty> : null}
         </section>
       )}

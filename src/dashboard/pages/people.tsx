@@ -106,7 +106,7 @@ function Users({ users }: { readonly users: readonly User[] }) {
   return (
     <DataTable class="stack people" ascending="User" names={["State", "User", "Permissions", "Created"]} hasActions>
       {users.map((user) => {
-        const { set, code, remove } = userActions(user);
+        const { set, code, remove } = userActions(user, me.value?.name);
         const shared = { ids: [user.name], look: "small", over: whyCannotGrant(rights.value, user.grants) };
         return (
           <tr key={user.name}>

@@ -145,7 +145,7 @@ function Row({ queue, isGone }: RowProps) {
       <td class="fit num soft later">
         <Time at={oldest} relative />
       </td>
-      <td class="fit later">{describeRate(rate)}</td>
+      <td class="fit">{describeRate(rate)}</td>
       <td class="fit num later">{weight}</td>
       <td class="fit num row-actions">
         {isOperator && hasOwnersLimits(queue) ? <ActionButton action={queueActions.resetOwner} label="Reset" {...button} /> : null}{" "}

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { typeable } from "../../base/values.ts";
 import { secretActions, trimSecret } from "../access/actions.ts";
 import { secretName } from "../access/grants.ts";
-import { askPages, change } from "../app/api.ts";
+import { askPages, change, fetchApi, Problem } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import { ActionButton } from "../actions/buttons.tsx";
 import { DataTable } from "../ui/data-table.tsx";
@@ -15,11 +15,11 @@ import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { State } from "../ui/status-badge.tsx";
 import { Time } from "../ui/timestamp.tsx";
-import { currentRoute } from "../app/router.ts";
+import { currentRoute, to } from "../app/router.ts";
 import { rights } from "../app/session.ts";
 import type { Secret } from "../app/types.ts";
 import { count } from "../../descriptions/humanize.ts";
-import { DialogButton } from "../ui/form-dialog.tsx";
+import { Checkbox, DialogButton } from "../ui/form-dialog.tsx";
 import { useLoader } from "../app/use-query.ts";
 
 const PAGE = 1000;
@@ -125,16 +125,34 @@ function Table({ secrets }: { readonly secrets: readonly Secret[] }) {
   );
 }
 
+async function exists(address: string): Promise<boolean> {
+  try {
+    await fetchApi(address, { isDecisive: true });
+    return true;
+  } catch (error) {
+    if (error instanceof Problem && error.status === 404) return false;
+    throw error;
+  }
+}
+
 function AddSecret(props: CreateProps) {
   const [own = DEFAULT] = rights.value.where("secrets:write") ?? [];
   const [typed, setForm] = useState({ name: "", namespace: own, value: "" });
+  // The secret that turned out to exist, and the one that the user has agreed to replace.
+  const [existing, setExisting] = useState<string>();
+  const [replaced, setReplaced] = useState<string>();
   const put = (changes: Partial<typeof typed>): void => setForm((previous) => ({ ...previous, ...changes }));
   const [name, namespace] = [typed.name.trim(), typed.namespace.trim() || DEFAULT];
+  const address = to(["secrets", name], { namespace });
   const add = async (): Promise<Notice> => {
     secretName(name);
     const value = trimSecret(typed.value);
     if (value === "") throw new Error("Value is required");
-    await change(`Setting ${name}`, "PUT", `/secrets/${encodeURIComponent(name)}`, { namespace, value });
+    if (replaced !== address && (await exists(address))) {
+      setExisting(address);
+      throw new Error(`${name} already exists in ${namespace}. If you replace its value, you can't get the old one back.`);
+    }
+    await change(`Setting ${name}`, "PUT", address, { value });
     return { text: `${name} was saved. To use it in a job, write {"$secret": "${name}"}.` };
   };
   const why = disabledReason({ permission: "secrets:write" }, namespace);
@@ -144,6 +162,11 @@ function AddSecret(props: CreateProps) {
       <Text label="Name" hint="stripe" value={typed.name} set={(text) => put({ name: text })} />
       <Text label="Namespace" hint={DEFAULT} value={typed.namespace} set={(text) => put({ namespace: text })} />
       <Text label="Value" note="It can't be viewed after you save it" value={typed.value} set={(text) => put({ value: text })} isHidden />
+      {existing === address ? (
+        <Checkbox isOn={replaced === address} set={(isOn) => setReplaced(isOn ? address : undefined)}>
+          Replace its value
+        </Checkbox>
+      ) : null}
     </CreateForm>
   );
 }

@@ -1,5 +1,7 @@
 // The filters that the lists offer, and how they are read from the URL.
 
+import { joinLabels } from "../../base/label-lists.ts";
+
 export type Facet = {
   /** The URL parameter. */
   readonly name: string;
@@ -26,23 +28,26 @@ export function wordingOf({ values = {} }: Facet, value: string): string {
   return Object.hasOwn(values, value) ? (values[value] ?? value) : value;
 }
 
-/** A word like customer=acme-1 selects exactly that label, and not acme-10. In quotes, it's ordinary text. */
-export function searchIn(query: URLSearchParams): { readonly search: string; readonly label: string } {
-  const words: readonly string[] = query.get("q")?.match(/"[^"]+"(?!\S)|\S+/g) ?? [];
-  const chip = query.get("label") ?? "";
-  const label = chip || (words.find((word) => /^[a-z\d][\w./-]*=./i.test(word)) ?? "");
-  return { search: words.filter((word) => word !== label).join(" "), label };
+/** In the URL and in filters, labels are separated by line breaks, because a value may have any other character. */
+export const labelsIn = (lines: string): readonly string[] => lines.split("\n").filter(Boolean);
+
+/** A job has one value for each name, so the new label replaces any with its name. */
+export function withLabel(lines: string, label: string): string {
+  return [...labelsIn(lines).filter((each) => each.split("=")[0] !== label.split("=")[0]), label].join("\n");
 }
 
-/** A list takes one label, so any further one is searched for as text. */
-export function inexactLabel(query: URLSearchParams): string {
-  return searchIn(new URLSearchParams({ q: searchIn(query).search })).label;
+/** Words like customer=acme-1 or team="data science" select exactly that label, and not acme-10. In quotes, they're ordinary text. */
+export function searchIn(query: URLSearchParams): { readonly search: string; readonly label: string } {
+  const words: readonly string[] = query.get("q")?.match(/(?:[\w./-]+=)?"[^"]+"(?!\S)|\S+/g) ?? [];
+  const typed = words.filter((word) => /^[a-z\d][\w./-]*=./i.test(word));
+  const labels = new Set([...labelsIn(query.get("label") ?? ""), ...typed.map((word) => word.replace(/^([^=]+=)"(.+)"$/, "$1$2"))]);
+  return { search: words.filter((word) => !typed.includes(word)).join(" "), label: [...labels].join("\n") };
 }
 
 /** Returns the API parameters that all lists share. */
-export function sharedFilters(query: URLSearchParams): Readonly<Record<"match" | "label" | "namespace" | "job_type", string>> {
+export function sharedFilters(query: URLSearchParams): Readonly<Record<"match" | "labels" | "namespace" | "job_type", string>> {
   const { search: match, label } = searchIn(query);
-  return { match, label, namespace: query.get("namespace") ?? "", job_type: query.get("type") ?? "" };
+  return { match, labels: joinLabels(labelsIn(label)), namespace: query.get("namespace") ?? "", job_type: query.get("type") ?? "" };
 }
 
 /** Returns the values that contain all the words of `text`, with an exact match first. */

@@ -6,7 +6,7 @@ import { currentRoute, to, updateQuery } from "../app/router.ts";
 import { partsAt, useParts } from "../app/use-list.ts";
 import { useQuery } from "../app/use-query.ts";
 import { SEARCH_MAX_CHARS } from "../jobs/search.ts";
-import { choicesOf, inexactLabel, LABEL, NAMESPACE, TYPE, wordingOf, type Choice, type Facet } from "./facets.ts";
+import { choicesOf, LABEL, labelsIn, NAMESPACE, TYPE, withLabel, wordingOf, type Choice, type Facet } from "./facets.ts";
 import { Time } from "./timestamp.tsx";
 
 const HINTS_MAX = 4;
@@ -58,6 +58,20 @@ function useFocusFirst(isStale: boolean): () => void {
 
 const setFilters = (changes: Readonly<Record<string, string>>): void => updateQuery({ ...changes, cursor: undefined });
 
+function valuesIn(facet: Facet): readonly string[] {
+  const value = currentRoute.value.query.get(facet.name) ?? "";
+  return facet === LABEL ? labelsIn(value) : [value].filter(Boolean);
+}
+
+function addFilter(facet: Facet, value: string): void {
+  setFilters({ [facet.name]: facet === LABEL ? withLabel(valuesIn(facet).join("\n"), value) : value });
+}
+
+function removeFilter({ facet, value }: Choice): void {
+  const others = valuesIn(facet).filter((each) => each !== value);
+  setFilters({ [facet.name]: others.join("\n") });
+}
+
 export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet[]; readonly isStale: boolean }) {
   const { query } = currentRoute.value;
   const field = useRef<HTMLInputElement>(null);
@@ -66,7 +80,7 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
   // While the user adds a filter, the field holds text of its own, and the search stays as it is.
   const isAdding = menu?.value !== undefined;
   const choices = useChoices(facets, facet, text.trim(), menu !== undefined);
-  const chips = facets.filter(({ name }) => query.get(name));
+  const chips = facets.flatMap((each) => valuesIn(each).map((value) => ({ facet: each, value })));
   const focusFirst = useFocusFirst(isStale);
   const open = (next: typeof menu): void => {
     field.current?.focus();
@@ -74,8 +88,12 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
   };
   const choose = (choice: Choice): void => {
     open(choice.value === undefined ? { facet: choice.facet, value: "", at: 0 } : undefined);
-    if (!isAdding && choice.value !== "") setFilters({ q: "" });
-    if (choice.value !== undefined) setFilters({ [choice.facet.name]: choice.value });
+    if (!isAdding) setFilters({ q: "" });
+    if (choice.value !== undefined) addFilter(choice.facet, choice.value);
+  };
+  const remove = (chip: Choice): void => {
+    open(undefined);
+    removeFilter(chip);
   };
   const type = (value: string): void => {
     setMenu(isAdding ? { ...menu, value, at: 0 } : { at: -1 });
@@ -89,7 +107,7 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
     else if (key === "Enter" && choice) choose(choice);
     else if (key === "Enter" && !isAdding) focusFirst();
     else if (key === "Escape" || (isErasing && isAdding)) setMenu(undefined);
-    else if (isErasing && last) choose({ facet: last, value: "" });
+    else if (isErasing && last) remove(last);
     else return;
     event.preventDefault();
   };
@@ -99,7 +117,7 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
         Add filter
       </button>
       {chips.map((each) => (
-        <Chip key={each.name} facet={each} remove={() => choose({ facet: each, value: "" })} />
+        <Chip key={`${each.facet.name} ${each.value}`} {...each} remove={() => remove(each)} />
       ))}
       {facet ? <b>{facet.label}:</b> : null}
       <div>
@@ -121,13 +139,11 @@ export function FilterBar({ facets, isStale }: { readonly facets: readonly Facet
         />
         <Choices choices={choices} at={at} areHints={!facet && text.trim() !== ""} choose={choose} />
       </div>
-      {inexactLabel(query) && <p class="warned">Only one label is matched exactly. {inexactLabel(query)} also finds longer values.</p>}
     </div>
   );
 }
 
-function Chip({ facet, remove }: { readonly facet: Facet; readonly remove: () => void }) {
-  const value = currentRoute.value.query.get(facet.name) ?? "";
+function Chip({ facet, value, remove }: Required<Choice> & { readonly remove: () => void }) {
   return (
     <button type="button" class="chip" title="Remove this filter" onClick={remove}>
       {facet.label} <b>{facet.fromLink === "time" && Date.parse(value) ? <Time at={value} /> : wordingOf(facet, value)}</b>

@@ -3,7 +3,7 @@
 import { Fragment, type ComponentChildren } from "preact";
 import { currentRoute, to } from "../app/router.ts";
 import type { List } from "../app/use-list.ts";
-import { searchIn } from "./facets.ts";
+import { labelsIn, searchIn } from "./facets.ts";
 import { punctuationAfter, type ListHeadline } from "./list-headlines.ts";
 import { Empty, Head } from "./page-layout.tsx";
 import { nameOf } from "../app/job-names.ts";
@@ -50,7 +50,7 @@ export function NoMatch({ what }: { readonly what: string }) {
   const { parts, query } = currentRoute.value;
   const { search, label } = searchIn(query);
   const [parent] = search.split(" / ");
-  const asText = urlWith("q", `${search} "${label}"`.trim());
+  const asText = urlWith("q", [search, ...labelsIn(label).map((each) => `"${each}"`)].join(" ").trim());
   return (
     <Empty>
       No {what} match. {search === "" || parent !== search ? null : "Payloads aren't searched, except for a URL, a command or an image. "}

@@ -25,3 +25,7 @@ export function Time({ at, relative = false, seconds = false, worded = false, no
     </time>
   );
 }
+
+export function instantText(instant: string): string {
+  return moment(Date.parse(instant), nowMs.peek(), zone.value, !instant.includes(":00.000"));
+}
