@@ -250,6 +250,23 @@ async function audit(page: BrowserPage, client: Client): Promise<void> {
   await page.tab.waitForURL("**/queues");
 }
 
+async function largeText(page: BrowserPage): Promise<void> {
+  await page.open("/queues");
+  await page.tab.evaluate(`document.body.style.fontSize = "24px"`);
+  for (const [link, text] of [
+    ["Types", /noop/],
+    ["Queues", /Update/],
+  ] as const) {
+    await page.tab.setViewportSize({ width: 1280, height: 900 });
+    await page.press(link);
+    await page.sees(text);
+    for (const width of [1280, 900, 390]) {
+      await page.tab.setViewportSize({ width, height: 900 });
+      assert.equal(await page.tab.evaluate("document.documentElement.scrollWidth"), width, link);
+    }
+  }
+}
+
 async function inBrowser(t: TestContext, path: string): Promise<void> {
   const { nodes, client } = await layOut(t, ["a"], '[shell]\nenabled = true\n[email]\ninbox = "inbox"\n');
   const [node] = nodes as [RealNode];
@@ -274,6 +291,7 @@ async function inBrowser(t: TestContext, path: string): Promise<void> {
     "a team's alert gets a free name, and deleting yourself says so": ownTeam,
     "refusals are in the form's words": refusals,
     "the audit log takes a retyped year and words": audit,
+    "large text doesn't widen the page": largeText,
   };
   for (const [name, run] of Object.entries(parts)) {
     const page = new BrowserPage(await context.newPage(), node.api);

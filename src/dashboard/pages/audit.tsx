@@ -85,7 +85,7 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
   // In a form, a typed time would count as unsaved input.
   return (
     <div class="filters" role="search">
-      <SearchFilter id="find" label="Search" hint="Search by name or action" name="q" value={query.get("q") ?? ""} />
+      <SearchFilter id="find" label="Search" hint="Name or action" name="q" value={query.get("q") ?? ""} />
       {query.has("who") ? <Filter label="By" name="who" value={query.get("who") ?? ""} words={[]} any="anyone" /> : null}
       <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={BOOKS} any="everything" />
       {when("from", "From")}
