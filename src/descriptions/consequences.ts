@@ -108,8 +108,7 @@ export function namedDeletionText(jobs: readonly DeletedJob[], letters: readonly
     aside > 0 && (isOne ? "Its failure was set aside." : `${count(aside, "job was", "jobs were")} set aside, which rules out onCancel.`),
     deletionText({ ...effects, hooks: (effects.hooks ?? 0) + hooks }, true, isOne),
     followed.length > 0 && `${onFailure}, so check that nothing is undone twice.`,
-    undone.length > 0 &&
-      `${whose} may have been undone already (${reason}), so check that nothing is undone twice.`,
+    undone.length > 0 && `${whose} may have been undone already (${reason}), so check that nothing is undone twice.`,
   );
 }
 

@@ -243,7 +243,6 @@ async function audit(page: BrowserPage, client: Client): Promise<void> {
   for (const key of ["Tab", "Tab", ..."2021"]) await page.tab.keyboard.press(key);
   await page.tab.waitForURL(/from=2021-01-01T11/);
   await page.tab.getByRole("searchbox").fill("PAYROL paused");
-  await page.tab.keyboard.press("Enter");
   await until("only that record is left", WITHIN_MS, async () => (await page.count("tbody tr")) === 1);
   await page.sees(/admin paused payroll/);
   await page.press("Queues");

@@ -76,7 +76,7 @@ export async function edit(page: Page, client: Client): Promise<void> {
   await page.press("Edit");
   await page.sees(/No changes/);
   await page.write("Schedule", "30 8 * * 1-5");
-  await page.sees(/schedule\.cron ?0 7 \* \* 1-5 ?30 8 \* \* 1-5/);
+  await page.sees(/Cron ?0 7 \* \* 1-5 ?30 8 \* \* 1-5/);
   await client.jobs.update("made-here", { description: "by somebody else" });
   await page.press("Save");
   await page.sees(/Someone else changed this job while you were editing/);

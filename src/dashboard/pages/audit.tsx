@@ -6,10 +6,11 @@ import { BOOKS, PAGE, auditCommand, auditQuery, bookQueries, mergeBooks } from "
 import { linkedDescription, describeOrigin, describeAction } from "../access/audit-records.ts";
 import { notice } from "../actions/run-action.ts";
 import { useStableList } from "../app/stable-list.ts";
+import { SEARCH_MAX_CHARS } from "../jobs/search.ts";
 import { Instant } from "../editor/text-field.tsx";
 import { DataTable } from "../ui/data-table.tsx";
 import { Command } from "../ui/copy-command.tsx";
-import { Filter, SearchFilter } from "../ui/filter.tsx";
+import { Filter } from "../ui/filter.tsx";
 import { Empty, Head, QueryStatus } from "../ui/page-layout.tsx";
 import { Time } from "../ui/timestamp.tsx";
 import { currentRoute, updateQuery, to } from "../app/router.ts";
@@ -85,7 +86,15 @@ function Filters({ query }: { readonly query: URLSearchParams }) {
   // In a form, a typed time would count as unsaved input.
   return (
     <div class="filters" role="search">
-      <SearchFilter id="find" label="Search" hint="Name or action" name="q" value={query.get("q") ?? ""} />
+      <input
+        type="search"
+        id="find"
+        aria-label="Search"
+        placeholder="Name or action"
+        maxLength={SEARCH_MAX_CHARS}
+        value={query.get("q") ?? ""}
+        onInput={(event) => updateQuery({ q: event.currentTarget.value, cursor: undefined })}
+      />
       {query.has("who") ? <Filter label="By" name="who" value={query.get("who") ?? ""} words={[]} any="anyone" /> : null}
       <Filter label="Changes to" name="book" value={query.get("book") ?? ""} words={BOOKS} any="everything" />
       {when("from", "From")}

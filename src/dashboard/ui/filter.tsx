@@ -1,4 +1,4 @@
-// Dropdown and text filters whose values are stored in the URL.
+// A dropdown filter whose value is stored in the URL.
 
 import { updateQuery } from "../app/router.ts";
 
@@ -23,16 +23,6 @@ export function Filter({ label, name, value, words, any = "any" }: FilterProps) 
         {Object.entries(shown).map(option)}
       </select>
     </label>
-  );
-}
-
-/** `resets` names the query parameter that a new search clears. */
-type SearchProps = Pick<FilterProps, "label" | "name" | "value"> & Readonly<{ id?: string; hint?: string; resets?: string }>;
-
-export function SearchFilter({ label, name, value, id, hint = label, resets = "cursor" }: SearchProps) {
-  const set = (text: string): void => updateQuery({ [name]: text.trim(), [resets]: undefined });
-  return (
-    <input type="search" id={id} placeholder={hint} aria-label={label} value={value} onChange={(event) => set(event.currentTarget.value)} />
   );
 }
 

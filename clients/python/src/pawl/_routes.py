@@ -838,15 +838,15 @@ class AuditRoutes:
         self._caller = caller
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, book: Optional[Literal["access", "work"]] = None,
-            principal: Optional[str] = None, from_: Optional[Union[str, datetime]] = None, to: Optional[Union[str, datetime]] = None,
-            limit: Optional[int] = None) -> Iterator[types.AuditListItem]:
+            principal: Optional[str] = None, search: Optional[str] = None, from_: Optional[Union[str, datetime]] = None,
+            to: Optional[Union[str, datetime]] = None, limit: Optional[int] = None) -> Iterator[types.AuditListItem]:
         """GET /api/v1/audit
 
         Lists audit records, newest first: who changed what, when and from where. A page can be shorter than its limit, or even empty.
         Keep going while the Link header has a next page
         """
-        call = Call("GET", "/api/v1/audit", query={"consistency": consistency, "book": book, "principal": principal, "from": from_,
-                "to": to, "limit": limit})
+        call = Call("GET", "/api/v1/audit", query={"consistency": consistency, "book": book, "principal": principal, "search": search,
+                "from": from_, "to": to, "limit": limit})
         return self._caller.pages(call)
 
 
