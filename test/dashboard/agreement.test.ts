@@ -32,7 +32,7 @@ const checks: Readonly<Record<string, Check>> = {
     await jobs.resume("six");
     await jobs.skip("six");
     await page.open("/jobs/six");
-    await page.sees(/Next runs.*will be skipped/);
+    await page.sees(/Next runs.*will be skipped.*Runs that will be skipped/);
     assert.equal(await page.count(".times.marked li"), 4);
     await page.open("/forecast");
     const text = await page.sees(/Including.* 1 six/);
