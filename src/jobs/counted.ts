@@ -1,6 +1,7 @@
 // Which count a job or an unfinished run belongs to. Counts, lists and bulk operations share these rules, so that they agree (H42).
 
 import { supports } from "../base/state-versions.ts";
+import { awaitsResume } from "./apply/admission.ts";
 import { countedStatuses, type CountedStatus } from "./places.ts";
 import type { State } from "./state.ts";
 import { jobFlags } from "./tables/jobtable.ts";
@@ -21,11 +22,12 @@ export function countOfJob({ jobs, alerts }: State, job: number, nowMs: number):
   return awaitsUpstream ? "scheduled" : undefined;
 }
 
-/** A run whose sleep is over counts as `queued` until it starts, as it does in its queue. */
+/** As in its queue, a run counts as `queued` from the end of its sleep, but not while its job's pause holds it. */
 export function countOfRun(state: State, slot: number, nowMs: number): CountOfRun | undefined {
   const { live } = state;
   const name = liveStateNames[live.state[slot] as number];
   if (name === "sleeping" && (live.timerAtMs[slot] as number) <= nowMs && supports(state, "wokenRuns")) return "queued";
+  if (name === "queued" && awaitsResume(state, slot)) return undefined;
   return name === "cancelling" ? "running" : name === "none" ? undefined : name;
 }
 

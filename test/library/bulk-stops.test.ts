@@ -51,6 +51,25 @@ test("the jobs that a cancellation has yet to reach wait, say why, hold up no ot
   assert.deepEqual(begun.slice(-3), ["h", "i", "j"]);
 });
 
+test("a paused job's queued run doesn't count as waiting", async (t) => {
+  const { pawl, client, send, begin } = await start(t);
+  for (const name of "abcd") await pawl.enqueue(send, name, { labels, tags: ["absent"] });
+  await pawl.advance("2m");
+  assert.equal((await client.executions.page({ status: "queued" })).items.length, 4);
+  const counted = async (): Promise<unknown[]> => {
+    const all = [await pawl.jobs(send).counts(), await pawl.jobs(send).counts({ labels })];
+    const listed = await Array.fromAsync(pawl.jobs(send).list({ status: "waiting" }));
+    return [...all.map(({ waiting, paused }) => `${waiting} waiting, ${paused} paused`), listed.length];
+  };
+  assert.deepEqual(await counted(), ["4 waiting, 0 paused", "4 waiting, 0 paused", 4]);
+  await begin("pause");
+  await pawl.advance("1s");
+  assert.deepEqual(await counted(), ["0 waiting, 4 paused", "0 waiting, 4 paused", 0]);
+  await begin("resume");
+  await pawl.advance("1s");
+  assert.deepEqual(await counted(), ["4 waiting, 0 paused", "4 waiting, 0 paused", 4]);
+});
+
 test("a cancelled job counts as its running attempt ends", async (t) => {
   const { pawl, client, send, ids, begin, statuses } = await start(t, ["a", "fails", "c"]);
   const operation = await begin("cancel");

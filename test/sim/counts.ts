@@ -92,7 +92,7 @@ function scanTables(state: State, nowMs: number): Figures {
   }
   for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
     const [key, kind] = [keyOf(live.job[slot] as number, state.classOfLive(slot).jobType), countOfRun(state, slot, nowMs)];
-    found.add(`${key} ${kind}`);
+    if (kind !== undefined) found.add(`${key} ${kind}`);
     if (kind === "queued") found.least(`${key} waitingSince`, waitingSinceMs(state, slot));
     if (kind !== "retrying") continue;
     const { sinceMs, hasOwnError } = troubleOf(state, slot);

@@ -172,6 +172,7 @@ class Counter {
   /** The tally that each class was last counted in. */
   private readonly byClass = new WeakMap<ShardClass, PlaceTally>();
   private nowMs = 0;
+  private version = 0;
   private knownSpacesUpTo: number;
   private work = 0;
 
@@ -192,17 +193,18 @@ class Counter {
   }
 
   *pass(nowMs: number): Generator<void> {
-    const { jobs, live } = this.state;
+    const { jobs, live, version } = this.state;
     const upTo = spacesKnownUpTo(this.state);
-    // No row changes when the clock is set back, or when the namespaces of version 1 jobs become unknown or known.
+    // No row changes when the clock is set back, the state version rises, or the namespaces of version 1 jobs become unknown or known.
     if (nowMs < this.nowMs) this.touchedJobs.fill(-1, 0, blocksOf(jobs.rows));
-    if (nowMs < this.nowMs) this.touchedRuns.fill(-1, 0, blocksOf(live.rows));
+    if (nowMs < this.nowMs || version !== this.version) this.touchedRuns.fill(-1, 0, blocksOf(live.rows));
     if (upTo !== this.knownSpacesUpTo) {
       const [from, to] = [Math.min(upTo, this.knownSpacesUpTo), Math.max(upTo, this.knownSpacesUpTo)];
       this.touchedJobs.fill(-1, from / BLOCK_ROWS, Math.min(blocksOf(jobs.rows), to / BLOCK_ROWS + 1));
       this.knownSpacesUpTo = upTo;
     }
     this.nowMs = nowMs;
+    this.version = version;
     this.work = 0;
     yield* this.recount(jobs.rows, this.touchedJobs, this.columns.nextDueAtMs, (job) => this.recountJob(job));
     yield* this.recount(live.rows, this.touchedRuns, this.columns.nextWakeAtMs, (slot) => this.recountRun(slot));
@@ -218,8 +220,9 @@ class Counter {
         const hasDue = atMs !== 0 && atMs <= nowMs;
         if (hasDue) nextAtMs[block] = 0;
         else if (touched[block] === 0) continue;
-        for (let bits = hasDue ? -1 : (touched[block] as number); bits !== 0; bits &= bits - 1) recountRow(lowestRow(block, bits));
+        let bits = hasDue ? -1 : (touched[block] as number);
         touched[block] = 0;
+        for (; bits !== 0; bits &= bits - 1) recountRow(lowestRow(block, bits));
       }
       return block;
     };
@@ -231,6 +234,7 @@ class Counter {
     const { jobs } = state;
     const { cells, nextDueAtMs } = this.columns;
     if (job === 0 || job > jobs.rows.capacity) return;
+    const wasPaused = ((cells[job] as number) & PAUSED) !== 0;
     const before = this.uncount(job, 0);
     if (!jobs.has(job, jobFlags.used)) return this.dropIfEmpty(before);
     const tally = this.tallyOf(job, state.classOf(job).spec.jobType);
@@ -240,9 +244,9 @@ class Counter {
     const dueMs = jobs.dueAtMs[job] as number;
     if (kind === kinds.due) tally.waitingSince.add(job, dueMs);
     if (kind === kinds.scheduled && dueMs !== 0) recountAt(nextDueAtMs, job, dueMs);
-    if (tally === before) return;
+    if (tally === before && wasPaused === jobs.has(job, jobFlags.paused)) return;
     this.dropIfEmpty(before);
-    // Its runs move with it, though their rows are unchanged.
+    // Its runs move or pause with it, though their rows are unchanged.
     for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = state.live.nextOfJob[slot] as number) {
       this.touchedRuns[slot >>> 5] = (this.touchedRuns[slot >>> 5] as number) | (1 << slot);
     }
