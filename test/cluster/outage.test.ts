@@ -95,7 +95,7 @@ class Scenario {
   }
 
   get alert(): AlertView {
-    return new FollowUps({ state: this.cluster.state } as never).alerts()[0] as AlertView;
+    return new FollowUps({ state: this.cluster.state } as never).alerts(this.cluster["history"])[0] as AlertView;
   }
 
   /**
