@@ -28,11 +28,18 @@ export async function figuresFor(query: QueryOf<"cluster">, core: Core, leader: 
   const { namespaces: names } = within(core.replica.state, query);
   const deadChildren = stats.deadLetters && (await core.queries.followUps.childLettersIn(names));
   const all = stats.dueWaiting + stats.queued + stats.retrying === 0 ? NO_WAITS : await leader.forTeams();
+  const waits = names === undefined ? all : waitsInNamespaces(all, names);
   return {
     ...stats,
+    // The wheel also has the queued runs of paused jobs, which the queues don't count.
+    dueWaiting: Math.min(stats.dueWaiting, dueIn(waits) ?? stats.dueWaiting),
     ...(deadChildren ? { deadChildren } : {}),
-    heldBack: await core.queries.heldBack.of(names === undefined ? all : waitsInNamespaces(all, names), names),
+    heldBack: await core.queries.heldBack.of(waits, names),
   };
+}
+
+function dueIn(waits: Waits | undefined): number | undefined {
+  return waits && Math.round(Object.values(waits.queues).reduce((sum, { count }) => sum + count, 0));
 }
 
 async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader): Promise<FiguresView> {
@@ -43,8 +50,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
   const { namespaces: names } = within(state, query);
   if (names === undefined) return liveStatsOf(core);
   const { jobs, running, queued, retrying, sleeping, failing } = await spaceCounts.of(names);
-  const waits = waitsInNamespaces(await leader.forTeams(), names);
-  const due = Object.values(waits?.queues ?? {}).reduce((sum, { count }) => sum + count, 0);
+  const due = dueIn(waitsInNamespaces(await leader.forTeams(), names)) ?? 0;
   const deadLetters = await followUps.lettersIn(names);
   const spaces = names.flatMap((name) => state.groups.spaces.get(name) ?? []);
   return {
@@ -54,7 +60,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
     retrying,
     sleeping,
     // `due` comes from the leader, which may be unreachable. Queued runs are known to be waiting, so report at least that many.
-    dueWaiting: Math.max(queued, Math.round(due)),
+    dueWaiting: Math.max(queued, due),
     jobs,
     failing,
     deadLetters,

@@ -56,6 +56,19 @@ const checks: Readonly<Record<string, Check>> = {
     await jobs.cancel("train");
   },
 
+  "a one-off job can be paused while its run is queued, and then waits nowhere": async ({ page, client: { jobs } }) => {
+    await jobs.submit({ job_id: "held", job_type: "noop", placement: { tags: ["gpu"] } });
+    await until("its run is queued", WITHIN_MS, async () => (await jobs.get("held")).status === "queued");
+    await page.open("/");
+    await page.sees(/\b1 due and waiting/);
+    await page.open("/jobs/held");
+    await page.press("Pause");
+    await until("it is paused", WITHIN_MS, async () => (await jobs.get("held")).status === "paused");
+    await page.open("/");
+    await page.sees(/\b0 due and waiting/);
+    await jobs.cancel("held");
+  },
+
   "a failure blocks only the jobs that need a success": async ({ page, client }) => {
     const worker = new StepWorker(client, "etl");
     const attempt = await worker.start("extract", { schedule: YEARLY });

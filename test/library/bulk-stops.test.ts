@@ -122,9 +122,14 @@ test("a paused job's queued run waits for the resume", async (t) => {
   const late = defineJob("late", { run: () => "done" });
   const { id } = await pawl.enqueue(late, undefined, { labels });
   await pawl.advance("15s");
-  assert.equal((await client.jobs.get(id)).status, "queued");
+  const shown = async (): Promise<unknown[]> => {
+    const lists = await Promise.all((["queued", "paused"] as const).map((status) => client.jobs.page({ status })));
+    return [(await client.jobs.get(id)).status, ...lists.map(({ items }) => items.length)];
+  };
+  assert.deepEqual(await shown(), ["queued", 1, 0]);
   await begin("pause");
   await pawl.advance("1s");
+  assert.deepEqual(await shown(), ["paused", 0, 1]);
   pawl.work([late]);
   await pawl.advance("1m");
   assert.equal((await client.jobs.why(id)).text, "It won't start: its job is paused.");

@@ -116,10 +116,13 @@ export function runAhead(state: State, slot: number): number {
   return [older, slot].every((run) => live.attempt[run] === 0 && live.originOf(run) === SCHEDULED) ? older : 0;
 }
 
-/** Whether this is a paused job's scheduled run that hasn't begun. Only the age of a backlog decides whether such a run exists (H22h). */
 export function awaitsResume(state: State, slot: number): boolean {
-  const { live, jobs } = state;
-  if (slot === 0 || !jobs.has(live.job[slot] as number, jobFlags.paused)) return false;
+  return slot !== 0 && state.jobs.has(state.live.job[slot] as number, jobFlags.paused) && isPausable(state, slot);
+}
+
+/** A pause holds a scheduled run that hasn't begun. Only the age of a backlog decides whether such a run exists (H22h). */
+export function isPausable(state: State, slot: number): boolean {
+  const { live } = state;
   return live.attempt[slot] === 0 && live.originOf(slot) === SCHEDULED && supports(state, "promptStops");
 }
 

@@ -2,6 +2,7 @@
 // caller's permissions and the limit on unfinished runs.
 
 import { jobActionNames, type OfferedActions } from "../../definition/actions.ts";
+import { isPausable } from "../apply/admission.ts";
 import { findJob } from "../apply/applychanges.ts";
 import { redriveProblem } from "../dead-letters/apply.ts";
 import { copiesToTrigger } from "../every-node/parents.ts";
@@ -32,8 +33,8 @@ export function offeredActions(state: State, jobId: string, wallMs = 0): Offered
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
   const row = ended === undefined ? job : deletedRowOf(state, ended);
   const newest = jobs.liveHead[row] as number;
-  // A pause only keeps a job from getting new runs.
-  const isLastRun = jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] === 0 && newest !== 0;
+  // A pause doesn't stop a run that has begun.
+  const isLastRun = jobs.has(job, jobFlags.oneShot) && jobs.dueAtMs[job] === 0 && newest !== 0 && !isPausable(state, newest);
   const offers = {
     wake: isActive && canWake(state, job, Math.max(state.clockMs, wallMs)),
     redrive: letter !== undefined && redriveProblem(state, jobId, letter, { steps: "fresh", force: true }) === undefined,

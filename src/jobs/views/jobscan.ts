@@ -5,6 +5,7 @@
 // The loop is plain and reads columns: over ten million rows a call per row, which asked for class and status as objects, took 22 to 33 ns
 // a row, and this takes 2 to 6, most of it for memory. So a filter that fits nothing costs the whole table 20 to 60 ms of the processor.
 
+import { awaitsResume } from "../apply/admission.ts";
 import { endings } from "../history.ts";
 import { ENDING_MASK, endingBits, jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
@@ -108,7 +109,7 @@ export class JobScan {
       if (wanted !== undefined && countedAs(this.state, job, wanted, nowMs) === undefined) continue;
       if (newest === ANY) return job;
       const head = (has & jobFlags.oneShot) === 0 ? 0 : (liveHead[job] as number);
-      if (((newest >>> (head === 0 ? liveState.none : (states[head] as number))) & 1) !== 0) return job;
+      if (((newest >>> (head === 0 || awaitsResume(this.state, head) ? liveState.none : (states[head] as number))) & 1) !== 0) return job;
     }
     return end;
   }

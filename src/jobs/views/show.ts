@@ -23,12 +23,14 @@ import type { ExecutionView, ExecutionViewStatus, JobView, JobViewStatus } from 
 import { showPod } from "./pods.ts";
 import { executionWaitsFor } from "./waiting.ts";
 import { showWaits, sleepName } from "./steps.ts";
+import { awaitsResume } from "../apply/admission.ts";
 import { keptUntilOf, wholeDefinition } from "./bodies.ts";
 
 /** Status of a job in the table: of a one-shot with a live execution, that execution's; of one that may only be redriven, its end's. */
 export function jobStatus(state: State, job: number): JobViewStatus | ExecutionViewStatus {
   const { jobs, live } = state;
   const newest = jobs.liveHead[job] as number;
+  if (awaitsResume(state, newest)) return "paused";
   if (newest !== 0 && isOneOffJob(state, job)) return liveStateNames[live.state[newest] as number] as ExecutionViewStatus;
   if (jobs.has(job, jobFlags.held)) return endings[jobs.lastEnding(job)] ?? "completed";
   if (jobs.has(job, jobFlags.paused)) return "paused";

@@ -11,7 +11,6 @@ import type { System } from "../../../system.ts";
 import type { Slices } from "../slices.ts";
 import { lowestRow, standsAlone, type JobPartition, type TableCounts } from "./table-counts.ts";
 import { countingEnds } from "../../../definition/spec.ts";
-import { awaitsResume } from "../../../jobs/apply/admission.ts";
 import { countedAs } from "../../../jobs/counted.ts";
 import { endings } from "../../../jobs/history.ts";
 import { isStopped } from "../../../jobs/schedules/refresh.ts";
@@ -184,7 +183,7 @@ class JobCensus {
   private conditionOf(job: number): Condition {
     const { jobs, everyNode, alerts } = this.state;
     const isPaused = jobs.has(job, jobFlags.paused) && !jobs.has(job, jobFlags.held);
-    if (jobStatus(this.state, job) === "paused" || awaitsResume(this.state, jobs.liveHead[job] as number)) return "paused";
+    if (jobStatus(this.state, job) === "paused") return "paused";
     const condition = this.conditionOfClass(this.state.classOf(job));
     if (everyNode.isParent(job)) return condition === "without_node" && everyNode.countOf(job) === 0 ? condition : "idle";
     const waitedMs = this.nowMs - this.readyAtMs(job);
