@@ -119,7 +119,7 @@ const checks: Readonly<Record<string, Check>> = {
       "/types": /invoice/,
       "/executions": /no tariff/,
       "/failures": /No failures need your attention/,
-      "/queues": /The number of waiting runs is unknown/,
+      "/queues": /The number of waiting runs is unknown.*Unknown default/,
       "/forecast": /No upcoming runs/,
       "/alerts": /tell/,
       "/audit": /admin/,

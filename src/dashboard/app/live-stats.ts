@@ -111,6 +111,8 @@ export function noteErasure(): void {
 
 function onFrame(frame: Live): void {
   if (live.value !== undefined && frame.last_erasure_id !== live.value.last_erasure_id) noteErasure();
+  // Otherwise a table of nodes would contradict the headline until its next poll.
+  if (live.value !== undefined && frame.members.healthy !== live.value.members.healthy) void refresh();
   updateStatus(frame.leader_id, frame.paused ?? null, isMajority(frame.members), frame.staleness_ms ?? Infinity);
   live.value = { ...frame, leader_id: leaderStatus.value?.leaderId ?? null };
 }

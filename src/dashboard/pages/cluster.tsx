@@ -133,7 +133,10 @@ function MemberTable({ cluster, nodes }: TableProps) {
                 {healthy && node !== undefined && node.draining !== null ? (
                   <State state="paused" word="Drained" />
                 ) : (
-                  <State state={healthy ? "up" : state === "unreachable" ? "down" : "retrying"} word={stateLabels[state] ?? state} />
+                  <State
+                    state={healthy && state !== "no_leader" ? "up" : state === "unreachable" ? "down" : "retrying"}
+                    word={stateLabels[state] ?? state}
+                  />
                 )}
               </td>
               <td class="fit">

@@ -102,7 +102,8 @@ function Table({ queues, gone }: TableProps) {
 function stateOf({ paused, waiting, running }: Queue): { readonly state: string; readonly word: string } {
   if (paused !== null || (leaderStatus.value?.paused ?? null) !== null) return { state: "paused", word: "Paused" };
   if ((waiting ?? 0) > 0) return { state: "queued", word: "Waiting" };
-  return running > 0 ? { state: "running", word: "Running" } : { state: "scheduled", word: "Idle" };
+  if (running > 0) return { state: "running", word: "Running" };
+  return waiting === null ? { state: "unknown", word: "Unknown" } : { state: "scheduled", word: "Idle" };
 }
 
 type RowProps = { readonly queue: Queue; readonly isGone: boolean };
