@@ -356,14 +356,16 @@ export class Queries {
     const { jobId } = filter;
     if (jobId === undefined) return this.executionsOfAll(read, filter, limit, cursor);
     let at: { job: number; newest: number } | undefined;
+    let hasEvents = true;
     await read.run(() => {
       at = this.chainOf(jobId);
+      // By the end of the page, the row may be free.
+      if (at?.job) hasEvents = mayHaveEvents(this.state, at.job);
       return true;
     });
     if (at === undefined) throw noJob(jobId);
     const page = await this.executions.ofJob(read, jobId, at, filter, limit, cursor);
-    if (at.job !== 0 && !mayHaveEvents(this.state, at.job)) return page;
-    return { ...page, items: page.items.map((run) => withEvent(this.state, run)) };
+    return hasEvents ? { ...page, items: page.items.map((run) => withEvent(this.state, run)) } : page;
   }
 
   /** Who may see little among much would turn one empty page after the other: he has more time for the first that has something. */
