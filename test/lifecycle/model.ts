@@ -244,10 +244,14 @@ const awaitsHook = (model: Model): boolean =>
 /** A redrive that resumes has steps, but is under way only from its first attempt. */
 const isUnderWay = (run: Run): boolean => run.hasSteps && run.attempts > 0;
 
+/** A pause holds a scheduled run that hasn't begun. */
+export const isPausable = ({ job }: Model, run: Run): boolean =>
+  run.generation === job?.generation && run.attempts === 0 && !run.isExtra && !run.isRedrive;
+export const awaitsResume = (model: Model, run: Run): boolean => model.job?.isPaused === true && isPausable(model, run);
+
 function mustWait(model: Model, run: Run): boolean {
   if (awaitsHook(model)) return true;
-  const isScheduled = run.generation === model.job?.generation && run.attempts === 0 && !run.isExtra && !run.isRedrive;
-  if (isScheduled && model.job?.isPaused === true) return true;
+  if (awaitsResume(model, run)) return true;
   const others = model.runs.filter((other) => other !== run && other.generation === run.generation);
   if (others.some((other) => other.lastBecause === "replaced")) return true;
   const ahead = others.filter((other) => isExecuting(other) || (isUnderWay(other) && !isUnderWay(run)));

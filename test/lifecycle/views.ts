@@ -1,6 +1,18 @@
 // What the model expects each of Pawl's views to show. A list has all the values that the manual allows.
 
-import { copyOf, hasUpstream, isExecuting, isFinished, isOneOff, ownRuns, runsOnce, type Model, type Run } from "./model.ts";
+import {
+  awaitsResume,
+  isPausable,
+  copyOf,
+  hasUpstream,
+  isExecuting,
+  isFinished,
+  isOneOff,
+  ownRuns,
+  runsOnce,
+  type Model,
+  type Run,
+} from "./model.ts";
 import { moves, type MoveName } from "./moves.ts";
 
 export type Views = Record<string, string | undefined>;
@@ -18,8 +30,6 @@ export function stateOf(model: Model): string {
   return isFinished(model) ? (job.outcome?.ending ?? "completed") : "scheduled";
 }
 
-const statusOfRun = (run: Run): string => (isExecuting(run) ? "running" : "queued");
-
 function status(model: Model): string | string[] {
   const { job } = model;
   if (job === undefined) return "not_found";
@@ -28,6 +38,7 @@ function status(model: Model): string | string[] {
   const idle = job.isPaused ? ["paused"] : hasUpstream(model) ? ["waiting", "scheduled"] : ["scheduled"];
   if (!runsOnce(model)) return idle;
   const isToCome = job.nextMs < Infinity || job.isDue;
+  const statusOfRun = (run: Run): string => (isExecuting(run) ? "running" : awaitsResume(model, run) ? "paused" : "queued");
   return [...ownRuns(model).map(statusOfRun), ...(isToCome || job.isPaused ? idle : [])];
 }
 
@@ -61,7 +72,8 @@ function why(model: Model): string | string[] {
 function actions(model: Model): string {
   const accepts = (name: MoveName): boolean => moves[name].apply(copyOf(model)) !== "refused";
   const isCopy = model.kind === "copy";
-  const isLastRun = runsOnce(model) && model.job?.nextMs === Infinity && !model.job.isDue;
+  const newest = ownRuns(model).at(-1);
+  const isLastRun = runsOnce(model) && model.job?.nextMs === Infinity && !model.job.isDue && !(newest && isPausable(model, newest));
   const offers = {
     cancel: accepts("cancel") && !isCopy,
     cancel_run: ownRuns(model).some((run) => !run.isStopping),
@@ -82,7 +94,8 @@ function actions(model: Model): string {
 /** One name for each job, run or dead letter that the type's counts include. */
 function counts(model: Model): string[] {
   const { job } = model;
-  const names = model.runs.map((run) => (isExecuting(run) ? "running" : run.phase === "queued" ? "waiting" : run.phase));
+  const counted = model.runs.filter((run) => !awaitsResume(model, run));
+  const names = counted.map((run) => (isExecuting(run) ? "running" : run.phase === "queued" ? "waiting" : run.phase));
   const all = (...own: string[]): string => [...names, ...own, ...(job?.deadLetter === undefined ? [] : ["failed"])].sort().join();
   if (job === undefined || job.isDeleted) return [all()];
   if (job.isPaused) return [all("paused")];
