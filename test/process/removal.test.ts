@@ -138,8 +138,8 @@ test("an erasure fails until it is complete, and then no response, alert, file o
   const before = [...(await everyResponse(cluster)).values()].join();
   assert.deepEqual(
     marks.filter((each) => !before.includes(each)),
-    ["mark-workflow-step", "mark-workflow-signal", "mark-edited-payload"],
-    "only the files have a completed run's steps, and revisions before the last",
+    ["mark-workflow-step", "mark-workflow-signal"],
+    "only the files have a completed run's steps",
   );
 
   const { code, stdout, stderr } = await erase();
