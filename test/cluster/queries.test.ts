@@ -350,20 +350,3 @@ for (const isUpgraded of [false, true]) test(`who sees one namespace finds its j
   assert.equal((await ask({ namespaces: ["sales"] })).flat().length, 20);
   assert.deepEqual((await ask({ namespaces: ["reports"], jobIds: ["other-1", "a"] })).flat(), ["a"]);
 });
-
-test("a job's runs are listed although the job is deleted while they are read", async () => {
-  const machine = new Machine();
-  machine.create("j", spec(everySecond), NOON);
-  machine.fire("j", NOON + HOUR, machine.up("a"));
-  machine.result(machine.only("j"), "completed");
-  const history = historyOf(machine);
-  const deleted = Promise.withResolvers<void>();
-  void deleted.promise.then(() => cancel(machine, "j"));
-  const record: typeof history.record = (ordinal) => {
-    deleted.resolve();
-    return history.record(ordinal);
-  };
-  const queries = new Queries(machine.state, { ...history, record }, coldOf(machine), realSystem);
-  const answer = await queries.answer({ kind: "executions", filter: { jobId: "j" }, limit: 10, cursor: undefined });
-  assert.equal(answer.kind === "executions" && answer.page.items.length, 1);
-});

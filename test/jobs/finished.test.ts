@@ -10,6 +10,7 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import type { Capacity } from "../../src/jobs/state.ts";
 import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import type { JobFilter, JobView } from "../../src/jobs/views.ts";
+import { mayHaveEvents } from "../../src/jobs/schedules/events.ts";
 import { limits } from "../../src/limits.ts";
 import { queriesOf } from "../cluster/answering.ts";
 import fc from "../support/fc.ts";

@@ -359,7 +359,7 @@ export class Queries {
     let hasEvents = true;
     await read.run(() => {
       at = this.chainOf(jobId);
-      // By the end of the page, the row may be free.
+      // By the end of the page, the job may have left its row.
       if (at?.job) hasEvents = mayHaveEvents(this.state, at.job);
       return true;
     });

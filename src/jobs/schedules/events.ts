@@ -5,6 +5,7 @@ import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import { delayOf } from "../../definition/jitter.ts";
 import type { EventSpan } from "../../definition/spec.ts";
+import type { SharedSchedule } from "../../definition/stored.ts";
 import { limits } from "../../limits.ts";
 import { decodeAbout } from "../about.ts";
 import type { State } from "../state.ts";
@@ -16,15 +17,19 @@ import type { ExecutionView } from "../views.ts";
 export const CROWDED = "crowded";
 
 /** Whether the job's schedule is in its definition, and its runs belong to events. */
-export function isSeriesJob({ jobs, schedules }: Pick<State, "jobs" | "schedules">, job: number): boolean {
+export function isSeriesJob(state: Pick<State, "jobs" | "schedules">, job: number): boolean {
+  return seriesKindOf(state, job) !== undefined;
+}
+
+function seriesKindOf({ jobs, schedules }: Pick<State, "jobs" | "schedules">, job: number): SharedSchedule["series"] {
   const ref = jobs.schedule[job] as number;
-  return ref !== 0 && schedules.value(ref).series !== undefined;
+  // A finished row uses that column for something else.
+  return ref === 0 || jobs.pool.isParked(job) ? undefined : schedules.value(ref).series;
 }
 
 /** Whether the job has a single time, with or without `before`. */
-export function isOneOffJob({ jobs, schedules }: State, job: number): boolean {
-  const ref = jobs.schedule[job] as number;
-  return jobs.has(job, jobFlags.oneShot) || (ref !== 0 && schedules.value(ref).series === "once");
+export function isOneOffJob(state: State, job: number): boolean {
+  return state.jobs.has(job, jobFlags.oneShot) || seriesKindOf(state, job) === "once";
 }
 
 /** A job keeps its events when it gets a schedule of another kind. */
