@@ -95,7 +95,8 @@ function actions(model: Model): string {
 function counts(model: Model): string[] {
   const { job } = model;
   const counted = model.runs.filter((run) => !awaitsResume(model, run));
-  const names = counted.map((run) => (isExecuting(run) ? "running" : run.phase === "queued" ? "waiting" : run.phase));
+  const isDue = (run: Run): boolean => run.phase === "queued" || (run.phase === "sleeping" && run.untilMs === Infinity);
+  const names = counted.map((run) => (isExecuting(run) ? "running" : isDue(run) ? "waiting" : run.phase));
   const all = (...own: string[]): string => [...names, ...own, ...(job?.deadLetter === undefined ? [] : ["failed"])].sort().join();
   if (job === undefined || job.isDeleted) return [all()];
   if (job.isPaused) return [all("paused")];
