@@ -186,6 +186,15 @@ test("H2c: finished jobs make room at the cluster's limit, however much room a n
   assert.equal(machine.state.jobs.pool.parkedCount, 28);
 });
 
+test("a query can still ask about a row whose job has finished meanwhile, although its schedule's column is reused", () => {
+  const machine = newMachine();
+  machine.create("job", once, NOON);
+  const [{ state }, job] = [machine, machine.job("job")];
+  machine.clockMs += 250;
+  run(machine, "job", "job");
+  assert.deepEqual([state.jobs.pool.isParked(job), mayHaveEvents(state, job)], [true, false]);
+});
+
 test("H16.11: events name a job that has just ended, however many older ones wait to be archived", async () => {
   const backlog = limits.departedMax + 16;
   const machine = newMachine({ jobsMax: backlog + 1, liveMax: 10 });
