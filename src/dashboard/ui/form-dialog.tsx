@@ -85,12 +85,12 @@ export function Checkbox({ isOn, set, children }: CheckboxProps) {
   );
 }
 
-/** A dialog that Escape doesn't close. A browser lets a page prevent that only once, so it also opens again. */
+/** A dialog that Escape doesn't close. Safari ignores `closedby`, so it also opens again. */
 export function LastingDialog(props: Readonly<{ class?: string; "aria-labelledby": string; children: ComponentChildren }>) {
   const dialog = useRef<HTMLDialogElement>(null);
   const open = (): void => dialog.current?.showModal();
   useEffect(open, []);
-  return <dialog ref={dialog} onCancel={(event) => event.preventDefault()} onClose={open} {...props} />;
+  return <dialog ref={dialog} closedby="none" onClose={open} {...props} />;
 }
 
 type DialogButtonProps = Readonly<{ label: string; look?: string; children: (close: () => void) => ComponentChildren }>;
