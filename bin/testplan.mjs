@@ -8,7 +8,7 @@ export const CLUSTERS_MAX = 3;
 export const budgets = {
   simulator: 345,
   properties: 80,
-  browser: 120,
+  browser: 150,
   manual: 155,
   processes: 320,
   example: 225,
