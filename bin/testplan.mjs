@@ -10,7 +10,7 @@ export const budgets = {
   properties: 80,
   browser: 150,
   manual: 155,
-  processes: 320,
+  processes: 340,
   example: 225,
   released: 600,
   bench: 50,
