@@ -9,7 +9,7 @@ const under = (folder, names) => names.split(" ").map((name) => `${folder}/${nam
 /** Each part of the test suite, with its path prefixes under test/. A file belongs to the first matching part. */
 export const parts = {
   static: ["tidy/", "constants.", "monitoring/promtool.", "bench/tasks."],
-  simulator: ["sim/", ...under("lifecycle", "pairs settings families")],
+  simulator: ["sim/", ...under("lifecycle", "pairs settings families actions")],
   properties: [
     ...under("api", "bulk access bulkpause oidc refusals bulkwindow"),
     ...under("schedule", "oracle schedule days holidays readings"),
@@ -35,7 +35,7 @@ export const parts = {
   processes: [
     "process/",
     ...under("library", "actions package hosts cluster"),
-    ...under("cli", "import onerun recovery rollback exact-input series"),
+    ...under("cli", "import onerun recovery rollback exact-input series damaged-rows"),
     "api/passwords.",
   ],
   example: ["example/"],

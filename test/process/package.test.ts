@@ -39,12 +39,13 @@ const commonJsFiles = ["dist/library/index.cjs", "dist/testing/index.cjs", "dist
 function unexpectedFiles(pawl: string): string[] {
   const files = readdirSync(pawl, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map((entry) => join(entry.parentPath, entry.name).slice(pawl.length + 1));
-  const others =
-    /^(bin\/(pawl|(package|process)\.json)|(docs|bench\/measured)\/.+|src\/\w+\.md|package\.json|cluster\.example\.toml|LICENSE|[A-Z]+\.md)$/;
+  const page = /^(docs\/.+|(src|bench\/measured)\/\w+\.md)$/;
+  const others = /^(bin\/(pawl|(package|process)\.json)|package\.json|cluster\.example\.toml|LICENSE|[A-Z]+\.md)$/;
   const dashboardFile = /^dist\/dashboard\/[\w-]+\.\w+$/;
   const sourceOf = (path: string): string => join(root, path.replace(/^dist/, "src").replace(/(\.d\.ts|\.js)$/, ".ts"));
   return paths.filter(
     (path) =>
+      !page.test(path) &&
       !others.test(path) &&
       !dashboardFile.test(path) &&
       !commonJsFiles.includes(path) &&
