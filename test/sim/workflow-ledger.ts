@@ -18,6 +18,7 @@ import type { StepWrite, StepsAtStart } from "../../src/definition/steps.ts";
 import type { Replies } from "../../src/jobs/apply/apply.ts";
 import { commandKind, commandsOf, takeKey } from "../../src/jobs/command.ts";
 import type { SignalOrder } from "../../src/jobs/commandtypes.ts";
+import { findDeadLetter } from "../../src/jobs/dead-letters/table.ts";
 import type { HistoryRow } from "../../src/jobs/history.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { logOf } from "../../src/jobs/workflows/rules.ts";
@@ -286,12 +287,19 @@ export class WorkflowLedger {
 
   private written({ token, step }: StepWrite, refusal: string | undefined): void {
     const attempt = this.attempts.get(token);
+    // A resumed run fails rather than start such a child over (H44).
+    if (refusal === "invalid" && step?.kind === "call" && this.isAbandoned(`${attempt?.run.key}:${step.name}`)) return;
     demand([undefined, "stale_token", "capacity"].includes(refusal), "I53", `${step?.name} of ${attempt?.run.jobId} is ${refusal}`);
     if (refusal !== undefined || attempt === undefined || step === undefined) return;
     const { stored, jobId } = attempt.run;
     if (step.kind === "signal") this.signals.opened(jobId, step);
     if ((step.kind !== "step" && step.kind !== "failure") || stored.has(step.name)) return;
     stored.set(step.name, { token, ...(step.kind === "step" && { value: step.value }) });
+  }
+
+  /** Whether the job has failed, and a caller has since deleted its dead letter or set it aside. */
+  private isAbandoned(jobId: string): boolean {
+    return this.ends.get(jobId)?.at(-1)?.status === "failed" && findDeadLetter(this.state, jobId) === undefined;
   }
 
   private event({ type, job, generation, sequence, token }: StoredEvent, record: HistoryRow | undefined): void {
