@@ -199,7 +199,9 @@ export class Caller {
     const sending: Sending<string> = { read: textOf, hedging: "change", id, copy, maybeDone: true };
     this.abandoned.add(async () => {
       const result = await this.tryOnce(EMPTY_BATCH, sending);
-      return result instanceof PawlError && (worthRetrying.has(result.code) || isGatewayRefusal(result)) ? result : undefined;
+      if (!(result instanceof PawlError)) return undefined;
+      // A token that is refused has stopped nothing, and it may be accepted again.
+      return worthRetrying.has(result.code) || isGatewayRefusal(result) || result.code === "unauthorized" ? result : undefined;
     });
   }
 

@@ -158,7 +158,7 @@ for (const [transport, usesStreams] of [
     await using app = await Application.start([]);
     const faults = new Set<string>();
     let unknown = 0;
-    for (const seed of seeds(sized(8, 60))) {
+    for (const seed of seeds(sized(8, 60), { failed: [2196353] })) {
       const scene = new WireScene(app, seed, faults);
       await scene.play(t, usesStreams).catch((cause: unknown) => Promise.reject(new Error(`PAWL_SEED=${seed}`, { cause })));
       await scene.history.check();

@@ -188,7 +188,8 @@ class Caller:
                 if copies in self._abandoned:
                     self._hedged(turn, replace(_EMPTY_BATCH, timeout=timeout), lambda response: response.read(), copies)
             except PawlError as failure:
-                if failure.code in TRANSIENT or failure._is_gateways:
+                # A token that is refused has stopped nothing, and it may be accepted again.
+                if failure.code in (*TRANSIENT, "unauthorized") or failure._is_gateways:
                     refusal = Rejected(failure.code, failure.message, failure.status)
                     refusal._is_gateways, refusal._not_before = failure._is_gateways, failure._not_before
                     raise refusal from failure
