@@ -201,7 +201,7 @@ export class Caller {
       const result = await this.tryOnce(EMPTY_BATCH, sending);
       if (!(result instanceof PawlError)) return undefined;
       // A token that is refused has stopped nothing, and it may be accepted again.
-      return worthRetrying.has(result.code) || isGatewayRefusal(result) || result.code === "unauthorized" ? result : undefined;
+      return result.code === "unauthorized" || worthRetrying.has(result.code) || isGatewayRefusal(result) ? result : undefined;
     });
   }
 
