@@ -111,7 +111,9 @@ function explainEnd(facts: Facts, atMs: number): Cause | undefined {
   const { schedule } = job.spec;
   if (endedAtMs === undefined) return undefined;
   // An attempt that completes overrides the cancellation (H22i).
-  const deleted = status !== "cancelled" && atMs >= endedAtMs ? undefined : past?.turns.findLast(({ did }) => did === "delete");
+  const deletion = status !== "cancelled" && atMs >= endedAtMs ? undefined : past?.turns.findLast(({ did }) => did === "delete");
+  // The job may have been set again after that attempt.
+  const deleted = deletion !== undefined && deletion.atMs < (job.execution?.scheduledAtMs ?? 0) ? undefined : deletion;
   const isDeleted = deleted !== undefined || status === "cancelled";
   const overMs = deleted?.atMs ?? endedAtMs;
   if (atMs < overMs) return undefined;
