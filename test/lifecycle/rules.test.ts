@@ -44,6 +44,11 @@ for (const [name, kind, ...sequence] of cases) test(name, () => assertAgreement(
 test("a summary that completed despite a cancellation, and then failed, wasn't deleted", () =>
   assertAgreement({ kind: "summary", isAtMostOnce: true }, ["wait", "cancel all", "succeed", "summarize", "wait"]));
 
+test("a job that is set during a cancelled attempt doesn't inherit that cancellation's outcome", async () => {
+  const replaced: MoveName[] = ["wait", "cancel", "set", "wait", "wake all", "trigger", "succeed"];
+  await assertAgreement({ kind: "one-off", isAtMostOnce: false, hasHooks: true }, [...replaced, "delete and stop"]);
+});
+
 test("once a replaced run is lost, the failures of all runs count", async () => {
   const loss: MoveName[] = ["wait", "set", "trigger", "lose the worker", "start the worker"];
   await assertAgreement({ kind: "one-off", isAtMostOnce: false }, [...loss, "wait", "wake", "set", "throw"]);

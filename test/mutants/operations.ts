@@ -75,6 +75,11 @@ export const operating: readonly Mutant[] = [
     put: "done + 1",
   }),
   mutant("H22i", "a deleted job comes back as completed", stops, { file: outcomes, find: " || state.ties.of(job).isDeletedToo", put: "" }),
+  mutant("H22i", "a new job inherits the cancellation of the one that it replaces", "test/lifecycle/rules.test.ts", {
+    file: "src/jobs/apply/upsert.ts",
+    find: "cancelledBy: undefined, ",
+    put: "",
+  }),
   mutant("H22a", "a repeated step changes its jobs again", steps, {
     file: "src/jobs/operations/apply.ts",
     find: " && operation.at === at;",

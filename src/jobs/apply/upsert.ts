@@ -68,6 +68,9 @@ type Request = {
 };
 type Outcome = Omit<ExistingJob, "at"> | Reply | undefined;
 
+/** Clears what a cancellation leaves on a row. */
+const NOT_CANCELLED = { keepsId: undefined, isIdUndecided: undefined, cancelledBy: undefined, isDeletedToo: undefined };
+
 export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
   const requests = Array.from({ length: bulk.count }, (_, at) => requestAt(bulk, at));
   if (state.withdrawn.has(0) || requests.some((request) => isStale(state, request))) return stale;
@@ -298,7 +301,7 @@ function undelete(state: State, { job, definition }: UpsertTarget, index: number
   forgetEnded(state, definition.jobId);
   forgetDeleted(state, definition.jobId, job);
   unblock(state, job);
-  if (state.ties.has(job, "isIdUndecided")) state.ties.change(job, { isIdUndecided: undefined });
+  if (state.ties.has(job)) state.ties.change(job, NOT_CANCELLED);
   jobs.mark(job, jobFlags.deleted, false);
   // Mark the job as one-shot so that its old schedule counts as over, just as when a finished job is revived.
   jobs.mark(job, jobFlags.oneShot, true);
