@@ -14,7 +14,7 @@ import { scrape } from "../scrape.ts";
 const COMPLETED = 'pawl_executions_total{status="completed"}';
 const LOADERS_START_MS = 3_000;
 /** A node collects the garbage of its start once it is idle. */
-const SETTLING_MS = 15_000;
+const SETTLING_MS = 45_000;
 const RECURRING_SECONDS = 5;
 
 export type Contender = { readonly application: RunningApplication; readonly cluster: BenchCluster; readonly leader: BenchNode };

@@ -18,7 +18,7 @@ const SHORT_TEXT_CHARS = 80;
 const PLACED_TEXT_CHARS = 4_096;
 const UTF8_MAX_BYTES = 3;
 /** V8 keeps an array of this size in its heap. The encoder always allocates a buffer, which costs a microsecond. */
-const HEAP_ARRAY_MAX_BYTES = 64;
+export const HEAP_ARRAY_MAX_BYTES = 64;
 /** Up to here `copy()` keeps the buffer, unless told otherwise. */
 const KEPT_BYTES = 64 * 1024;
 

@@ -2,11 +2,17 @@
 
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { utf8Bytes } from "./bytes.ts";
+import { HEAP_ARRAY_MAX_BYTES, utf8Bytes } from "./bytes.ts";
+
+/** By length. A native call would move a small array out of V8's heap, which costs five times as much as a copy to one of these. */
+const scratch = Array.from({ length: HEAP_ARRAY_MAX_BYTES + 1 }, (_, length) => new Uint8Array(new ArrayBuffer(length)));
 
 /** CRC-32 of `data`, continued from `seed` so that values can be chained. Unsigned 32 bits. */
 export function checksum(data: Uint8Array | string, seed = 0): number {
-  return crc32(data, seed) >>> 0;
+  if (typeof data === "string" || data.length > HEAP_ARRAY_MAX_BYTES) return crc32(data, seed) >>> 0;
+  const copy = scratch[data.length] as Uint8Array;
+  copy.set(data);
+  return crc32(copy, seed) >>> 0;
 }
 
 /** SHA-256 as 64 hex digits: what nobody can make another text for. */

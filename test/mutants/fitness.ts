@@ -64,8 +64,8 @@ export const fitness: readonly Mutant[] = [
   }),
   mutant("H57g", "a backlog waits with only its last attempts left", plays, {
     file: "src/jobs/tables/failed-nodes.ts",
-    find: "failures.left > 2",
-    put: "failures.left > 1",
+    find: "left > 2",
+    put: "left > 1",
   }),
   mutant("H57g", "a last attempt doesn't wait for a node that has yet to reconnect", "test/planner/last-attempts.test.ts", {
     file: "src/planner/placement/pools.ts",

@@ -131,7 +131,8 @@ export class JobTable {
     const policy = (this.schedule[job] as number) | (this.class[job] as number) | (this.flags[job] as number);
     const identity = (this.revision[job] as number) | (this.generation[job] as number) | (this.idHash[job] as number);
     const runs = (this.historyLow[job] as number) | (this.historyHigh[job] as number) | (this.liveHead[job] as number);
-    this.prefetched[0] = times | policy | identity | runs | (this.liveCount[job] as number) | this.rows.peek(job);
+    const counts = (this.liveCount[job] as number) | (this.running[job] as number);
+    this.prefetched[0] = times | policy | identity | runs | counts | this.rows.peek(job);
   }
 
   /** Ordinal of the job's newest history record; 0 for none. */

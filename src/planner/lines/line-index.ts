@@ -16,6 +16,9 @@ import { Line, turnKind, type LineNeeds, type WaitList } from "./line.ts";
 import type { Shares } from "./shares.ts";
 import { origin } from "../../jobs/apply/executions.ts";
 
+/** For each class. Sets of nodes to avoid can be countless. */
+const CACHED_LINES_MAX = 256;
+
 export class LineIndex {
   /** By id. */
   readonly lines: WaitList[];
@@ -24,8 +27,8 @@ export class LineIndex {
   private readonly byClass: Line[][] = Object.keys(turnKind).map(() => []);
   /** An execution gets a separate line if it needs different resources than its class does (L4). Keyed by class and resources. */
   private readonly pinned = new Map<string, Line>();
-  /** Indexed by the required abilities. */
-  private readonly durable: WeakMap<ShardClass, Line>[] = [];
+  /** Some of the pinned lines, by the abilities that runs with steps require, or by the nodes that plain runs avoid. */
+  private readonly cached = new WeakMap<ShardClass, Map<number | string, Line>>();
   private readonly state: State;
   private readonly shares: Shares;
 
@@ -45,10 +48,15 @@ export class LineIndex {
     const own = isPinned ? needsOf(state, slot) : shared.spec;
     if (mayUseSpareSlot(state, job, own)) return this.pinnedLine(slot, shared, { ...own, mayUseSpareSlot: true }, job);
     if (target !== undefined) return this.pinnedLine(slot, shared, { ...own, target }, job);
-    if (state.failedNodes.avoidedBy(slot) !== undefined) return this.pinnedLine(slot, shared, own);
-    if (!isPinned && state.live.kindOf(slot) === runKind.durable) return this.durableLine(slot, shared);
-    if (requiredAbilities(state, slot) !== 0) return this.pinnedLine(slot, shared, own);
-    if (state.live.needsSteps(slot) || (isPinned && !sameNeeds(own, shared.spec))) return this.pinnedLine(slot, shared, own);
+    const avoided = state.failedNodes.avoidedBy(slot);
+    const [abilities, runIs] = [requiredAbilities(state, slot), state.live.kindOf(slot)];
+    if (avoided !== undefined) {
+      const isUsual = !isPinned && runIs === runKind.plain && abilities === 0 && state.live.attempt[slot] !== 0;
+      return isUsual ? this.cachedLine(slot, shared, avoided.join()) : this.pinnedLine(slot, shared, own);
+    }
+    if (!isPinned && runIs === runKind.durable) return this.cachedLine(slot, shared, abilities);
+    if (abilities !== 0 || state.live.needsSteps(slot)) return this.pinnedLine(slot, shared, own);
+    if (isPinned && !sameNeeds(own, shared.spec)) return this.pinnedLine(slot, shared, own);
     const needsRunRoom = needsRoomForRun(state, job, slot);
     const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
     const kind = kindOf(state, job, slot);
@@ -73,13 +81,16 @@ export class LineIndex {
   }
 
   /**
-   * Returns the line for a class's runs that use steps. The line is cached, because a million sleeping runs can wake at once. Building
-   * `pinnedLine`'s lookup key for each of them would delay all other runs.
+   * Returns the line for a class's runs that use steps or avoid nodes. The line is cached, because a million of them can be due at once.
+   * Building `pinnedLine`'s lookup key for each of them would delay all other runs.
    */
-  private durableLine(slot: number, shared: ShardClass): Line {
-    const durable = (this.durable[requiredAbilities(this.state, slot)] ??= new WeakMap());
-    let line = durable.get(shared);
-    if (line === undefined || line.count === 0) durable.set(shared, (line = this.pinnedLine(slot, shared, shared.spec)));
+  private cachedLine(slot: number, shared: ShardClass, variant: number | string): Line {
+    const lines = this.cached.getOrInsertComputed(shared, () => new Map());
+    const known = lines.get(variant);
+    if (known !== undefined && known.count > 0) return known;
+    if (lines.size >= CACHED_LINES_MAX) lines.clear();
+    const line = this.pinnedLine(slot, shared, shared.spec);
+    lines.set(variant, line);
     return line;
   }
 

@@ -69,6 +69,9 @@ class Matches {
   readonly suited = new WeakMap<ClassSpec, readonly NodeRow[]>();
 }
 
+/** The sessions that may run a class. `name` is the same for the same sessions. */
+type Eligible = { readonly name: string; readonly shunned: readonly NodeRow[]; readonly trusted: () => readonly NodeRow[] };
+
 export class Pools {
   free = 0;
   /** Whether a run in the latest plan found all of its eligible sessions full. */
@@ -91,6 +94,7 @@ export class Pools {
   private matches = new Matches();
   /** These are apart, because any result can outdate them (O7). */
   private lastAttemptMatches = new Matches();
+  private eligibleByNeeds = new WeakMap<ClassSpec, Eligible>();
   private failingVersion = 0;
   private silent: readonly NodeRow[] = [];
 
@@ -167,6 +171,7 @@ export class Pools {
     this.byName = new Map(sessions.map((node) => [node.id, node]));
     this.pools = [...pools.values()];
     this.matches = new Matches();
+    this.eligibleByNeeds = new WeakMap();
     this.lastAttemptMatches = new Matches();
   }
 
@@ -320,23 +325,31 @@ export class Pools {
     return (isCopy ? tags.flatMap((tag) => this.byName.get(nodeInTag(tag)) ?? []) : this.sessions).filter((node) => mayRun(node, needs));
   }
 
-  private fitting(needs: LineNeeds): Candidates {
-    const { byNeeds, byPools } = this.matchesOf(needs);
-    const known = byNeeds.get(needs);
-    if (known !== undefined) return known;
+  private readonly findEligible = (needs: ClassSpec): Eligible => {
     const named = this.named(needs);
     // Check the job's requirements once per pool instead of once per session (O1).
     const ids = new Set(named ? [] : this.pools.filter(({ first }) => mayRun(first, needs)).map(({ id }) => id));
     const eligible = (): readonly NodeRow[] => named ?? this.sessions.filter((_, at) => ids.has(this.poolOf[at] as number));
     const shunned = this.fitness?.shunned(needs, () => largeEnough(eligible(), needs)) ?? [];
-    const trusted = (): NodeRow[] => eligible().filter((node) => !shunned.includes(node));
-    const avoided = needs.avoided === undefined ? [] : this.avoidable(trusted(), needs);
-    const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}, ${numbersOf(avoided)}`;
+    const name = `${named ? `sessions ${numbersOf(named)}` : [...ids].join(" ")} without ${numbersOf(shunned)}`;
+    let known: readonly NodeRow[] | undefined;
+    return { name, shunned, trusted: () => (known ??= eligible().filter((node) => !shunned.includes(node))) };
+  };
+
+  private fitting(needs: LineNeeds): Candidates {
+    const { byNeeds, byPools } = this.matchesOf(needs);
+    const known = byNeeds.get(needs);
+    if (known !== undefined) return known;
+    const avoids = needs.avoided !== undefined;
+    const eligible = avoids ? this.eligibleByNeeds.getOrInsertComputed(needs, this.findEligible) : this.findEligible(needs);
+    const { shunned, trusted } = eligible;
+    const avoided = avoids ? this.avoidable(trusted(), needs) : [];
+    const name = `${eligible.name}, ${numbersOf(avoided)}`;
     let fitting = byPools.get(name);
     if (fitting === undefined) {
       const all = trusted().filter((node) => !avoided.includes(node));
-      const tierOf = (node: NodeRow): string => (this.isSick(node) ? "sick" : leavesIdle(node) ? "leaving" : "sessions");
-      const { sessions = [], leaving = [], sick = [] } = Object.groupBy(all, tierOf);
+      const [sessions, leaving, sick]: [NodeRow[], NodeRow[], NodeRow[]] = [[], [], []];
+      for (const node of all) (this.isSick(node) ? sick : leavesIdle(node) ? leaving : sessions).push(node);
       // Vary the starting point, or the first session would get extra work every time sessions come and go.
       const turn = this.plan % Math.max(1, sessions.length);
       fitting = {
