@@ -1,4 +1,4 @@
 apiVersion: v2
 name: pawl
 description: A clustered job scheduler
-version: 0.7.0
+version: 0.8.0
