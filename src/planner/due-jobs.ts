@@ -178,11 +178,17 @@ export class DueJobs {
 // This goes by the sessions in the state, and not by which nodes the leader has heard from, so an election is no break.
 
 /** `endMs` is when the last long absence ended. A short one counts only for jobs whose `misfire.within` is shorter still. */
-type Absences = { beganAtMs: number | undefined; endMs: number; short: { readonly endMs: number; readonly lengthMs: number } | undefined };
+type Absences = {
+  readonly spec: ClassSpec;
+  beganAtMs: number | undefined;
+  endMs: number;
+  short: { readonly endMs: number; readonly lengthMs: number } | undefined;
+};
 
 export class NodeBreaks {
   private readonly state: State;
-  private readonly pools: Pick<Pools, "suited">;
+  private readonly pools: Pick<Pools, "suited" | "version">;
+  private poolsVersion = 0;
   /** Jobs that need the same of a node wait in one flow, and the planner sees only the first of them. So they share their absences. */
   private readonly byNeeds = new Map<string, Absences>();
   private readonly names = new WeakMap<ClassSpec, string>();
@@ -191,7 +197,7 @@ export class NodeBreaks {
   private nowMs = 0;
   private away = new WeakMap<ClassSpec, boolean>();
 
-  constructor(state: State, pools: Pick<Pools, "suited">) {
+  constructor(state: State, pools: Pick<Pools, "suited" | "version">) {
     this.state = state;
     this.pools = pools;
   }
@@ -201,6 +207,12 @@ export class NodeBreaks {
     this.firstPlanAtMs ??= nowMs;
     this.nowMs = nowMs;
     this.away = new WeakMap();
+    if (this.poolsVersion === this.pools.version) return;
+    this.poolsVersion = this.pools.version;
+    // The jobs that were due may be gone. The break would then last until the next one is due, and count that as missed.
+    for (const { spec, beganAtMs } of this.byNeeds.values()) {
+      if (beganAtMs !== undefined && this.pools.suited(spec).length > 0) this.noteServed(spec);
+    }
   }
 
   /** Notes whether a node can run this due job, and returns whether the job must stay due because none can. */
@@ -251,7 +263,7 @@ export class NodeBreaks {
 
   /** The oldest makes way, because its jobs have long caught up, or are noted again in the next plan. */
   private add(spec: ClassSpec): Absences {
-    const absences: Absences = { beganAtMs: undefined, endMs: 0, short: undefined };
+    const absences: Absences = { spec, beganAtMs: undefined, endMs: 0, short: undefined };
     const [oldest = ""] = this.byNeeds.keys();
     if (this.byNeeds.size >= limits.classesWithKeysMax) this.byNeeds.delete(oldest);
     this.byNeeds.set(this.nameOf(spec), absences);

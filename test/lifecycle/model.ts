@@ -205,6 +205,9 @@ export function passTo(model: Model, toMs: number, isDeaf = false): void {
   while (nextTimerMs(model) <= toMs) {
     model.nowMs = Math.max(model.nowMs, nextTimerMs(model));
     const run = model.runs.find((each) => each.untilMs <= model.nowMs);
+    // Runs that time out together end in any order, and the last one is the dead letter.
+    const ending = ownRuns(model).filter((each) => isExecuting(each) && each.untilMs <= model.nowMs && each.lastBecause === undefined);
+    model.isUndecided ||= ending.filter(({ failures }) => model.isAtMostOnce || failures + 1 >= settings.attempts).length > 1;
     if (run === undefined) becomeDue(model, model.job as Job);
     else if (run.phase === "running" && isDeaf) Object.assign(run, { phase: "overrunning", untilMs: model.nowMs + OVERRUN_MS });
     else if (isExecuting(run)) timeOut(model, run);

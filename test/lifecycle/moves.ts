@@ -105,6 +105,8 @@ const hasOneRun = (job: Job, model: Model): boolean =>
   isOneOff(model) || (runsOnce(model) && job.nextMs === Infinity && !(job.isRepeated && job.isDue));
 
 function cancel(job: Job, model: Model): string {
+  // A summary that has failed, and is due again, may or may not keep its id.
+  model.isUndecided ||= job.isRepeated === true && job.isDue && job.deadLetter !== undefined;
   job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
   const [run, other] = ownRuns(model);
   const isLast = hasOneRun(job, model) && job.nextMs === Infinity && !job.isDue && !job.isDeleted && other === undefined;
@@ -350,7 +352,11 @@ export const moves = {
   succeed: onAttempt((model, run) => endRun(model, run, "completed")),
   throw: onAttempt(failAttempt),
   "step and sleep": {
-    ...onAttempt((model, run) => suspend(model, Object.assign(run, { hasSteps: true, failures: 0 }), "sleeping", settings.sleepMs)),
+    ...onAttempt((model, run) => {
+      // No step begins after a cancellation.
+      if (run.wasDeleted !== true) Object.assign(run, { hasSteps: true, failures: 0 });
+      suspend(model, run, "sleeping", settings.sleepMs);
+    }),
     // After an error outside a step, a handler must first reach its stored steps, and this one never does.
     when: (model) => executing(model)?.phase === "running" && !(executing(model)?.hasSteps && executing(model)?.failures),
   },

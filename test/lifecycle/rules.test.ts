@@ -49,6 +49,17 @@ test("a job that is set during a cancelled attempt doesn't inherit that cancella
   await assertAgreement({ kind: "one-off", isAtMostOnce: false, hasHooks: true }, [...replaced, "delete and stop"]);
 });
 
+test("deleting a cancelled job frees its key, also if that stops its attempt", () =>
+  assertAgreement({ kind: "one-off", isAtMostOnce: false, hasHooks: true }, ["wait", "cancel", "delete and stop", "enqueue again"]));
+
+test("no step begins after a cancellation, so the key is free", () =>
+  assertAgreement({ kind: "one-off", isAtMostOnce: false }, ["wait", "cancel", "step and sleep", "enqueue again"]));
+
+test("a break ends when the node is back, even if no job is due then", async () => {
+  const outage: MoveName[] = ["declare in a set", "lose the worker", "wait", "remove from the set", "declare in a set", "start the worker"];
+  await assertAgreement({ kind: "recurring", isAtMostOnce: true }, [...outage, "wait"]);
+});
+
 test("once a replaced run is lost, the failures of all runs count", async () => {
   const loss: MoveName[] = ["wait", "set", "trigger", "lose the worker", "start the worker"];
   await assertAgreement({ kind: "one-off", isAtMostOnce: false }, [...loss, "wait", "wake", "set", "throw"]);

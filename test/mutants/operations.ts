@@ -80,6 +80,16 @@ export const operating: readonly Mutant[] = [
     find: "cancelledBy: undefined, ",
     put: "",
   }),
+  mutant("H44f", "a deletion that stops an attempt leaves the key taken", "test/lifecycle/rules.test.ts", {
+    file: "src/jobs/apply/applychanges.ts",
+    find: "(bits & UNFINISHED_CANCEL) === 0 && supports",
+    put: "bits < 0 && supports",
+  }),
+  mutant("H9e", "a break lasts until the next job is due", "test/lifecycle/rules.test.ts", {
+    file: "src/planner/due-jobs.ts",
+    find: "if (this.poolsVersion === this.pools.version) return;",
+    put: "if (this.poolsVersion <= this.pools.version) return;",
+  }),
   mutant("H22a", "a repeated step changes its jobs again", steps, {
     file: "src/jobs/operations/apply.ts",
     find: " && operation.at === at;",

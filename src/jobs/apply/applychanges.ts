@@ -353,6 +353,7 @@ export function cancelOrHold(state: State, ref: JobRef, bits: number, asked: str
 function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index: number): Reply {
   const ended = ref.job === 0 && (bits & 1) !== 0 && supports(state, "lifeCycleRules") ? findEnded(state, asked) : undefined;
   if (ended?.status === "cancelled" && stopDeletedRuns(state, ended)) {
+    if ((bits & UNFINISHED_CANCEL) === 0 && supports(state, "begunJobsKeepIds")) cancelEnded(state, asked, index);
     return { kind: "done", status: "cancelled", jobId: asked, sequence: undefined, index };
   }
   // With `finished=leave`. A failed job that stays in the table for its dependent jobs has finished too.

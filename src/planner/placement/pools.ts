@@ -76,6 +76,8 @@ export class Pools {
   free = 0;
   /** Whether a run in the latest plan found all of its eligible sessions full. */
   isShort = false;
+  /** Rises whenever the sessions change. */
+  version = 0;
   lightTypesOf: (session: number) => readonly string[] | undefined = () => undefined;
   fitness: Fitness | undefined;
   private fitnessVersion = 0;
@@ -163,6 +165,7 @@ export class Pools {
       return pool.id;
     });
     this.sessions = sessions;
+    this.version++;
     this.fitnessVersion = this.fitness?.version ?? 0;
     this.numbers = sessions.map(({ session }) => session);
     this.offers = sessions.map(({ offer }) => offer);
