@@ -10,7 +10,7 @@ import { checkOrder } from "../worker/container/payload.ts";
 import { parseEmail } from "../worker/email/message.ts";
 import { noopExecutor } from "../worker/noop.ts";
 import { pluginExecutor, type HandlerContext } from "../worker/plugin.ts";
-import { parseRequest } from "../worker/request.ts";
+import { checkRequest } from "../worker/request.ts";
 import { parseCommand, refusePlaces } from "../worker/shell/command.ts";
 import { invalidOption, type Script } from "./script.ts";
 import { currentWait, handlerSupervisor, type AttemptWork, type Supervisor } from "./handler-time.ts";
@@ -45,7 +45,7 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
   const noop = noopExecutor(parts.system);
   const builtIn: Readonly<Record<string, readonly [Executor["validate"], AttemptWork]>> = {
     noop: [(payload) => noop.validate(payload), (context) => noop.run(context)],
-    http: [(payload) => void parseRequest(payload), done],
+    http: [checkRequest, done],
     shell: [checkCommand, done],
     container: [checkOrder, done],
     email: [(payload) => void parseEmail(payload), done],

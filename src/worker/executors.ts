@@ -12,7 +12,7 @@ import { checkOrder } from "./container/payload.ts";
 import type { EmailOptions } from "./email.ts";
 import type { InboxSettings } from "./email/inbox.ts";
 import { Journal } from "./journal.ts";
-import { parseRequest } from "./request.ts";
+import { checkRequest } from "./request.ts";
 import { noopExecutor } from "./noop.ts";
 import { unprocessable } from "./payload.ts";
 import { handlerExecutor, loadPlugins } from "./plugin.ts";
@@ -100,7 +100,7 @@ async function httpOf({ system, httpAllow, httpRefuse = [], httpCa }: ExecutorOp
   let loaded: Executor | undefined;
   return {
     type: "http",
-    validate: (payload) => void parseRequest(payload),
+    validate: checkRequest,
     run: async (context) => (loaded ??= await (loading ??= load())).run(context),
     open: (given) => void (host = given),
     restingCount: () => loaded?.restingCount?.() ?? 0,

@@ -24,7 +24,7 @@ import { signatureHeaders } from "./http/signatures.ts";
 import { TargetProbes } from "./http/target-probes.ts";
 import { targetOf } from "../definition/targets.ts";
 import { toldPayloads } from "./alerts/webhook.ts";
-import { parseRequest } from "./request.ts";
+import { checkRequest, parseRequest } from "./request.ts";
 import { missingSecret, withAddressesRevealed } from "./secrets/references.ts";
 import { urlSecretOf } from "../definition/secret-addresses.ts";
 
@@ -76,7 +76,7 @@ export function httpExecutor(options: GuardOptions): Executor {
   };
   return {
     type: "http",
-    validate: (payload) => void parseRequest(withAddressesRevealed(payload, () => "https://example.com/")),
+    validate: checkRequest,
     run(context) {
       const { news, executionId } = context;
       const payload = withAddressesRevealed(context.payload, context.secretOf ?? missingSecret);

@@ -10,7 +10,7 @@ import { formatInstant } from "../base/time.ts";
 import { version } from "../base/version.ts";
 import { limits } from "../limits.ts";
 import { payloadFields, recordOf, textOf, unprocessable } from "./payload.ts";
-import { revealed, signersIn, uncheckedSecret } from "./secrets/references.ts";
+import { revealed, signersIn, uncheckedSecret, withAddressesRevealed } from "./secrets/references.ts";
 import type { SecretOf } from "./secrets/references.ts";
 import { upstreamHeader } from "./upstream.ts";
 import { inputHeaders } from "./inputs.ts";
@@ -33,6 +33,11 @@ const OWN_HEADERS = new Set([
   "trailer", "transfer-encoding", "upgrade", "http2-settings", "idempotency-key", "traceparent",
 ]);
 const OWN_PREFIXES = ["pawl-", "webhook-"];
+
+/** Validates a payload without reading its secrets. */
+export function checkRequest(payload: unknown): void {
+  parseRequest(withAddressesRevealed(payload, () => "https://example.com/"));
+}
 
 export function parseRequest(payload: unknown, secretOf: SecretOf = uncheckedSecret): HttpRequest {
   const fields = payloadFields(payload, "http");
