@@ -80,7 +80,7 @@ export const operating: readonly Mutant[] = [
     find: "cancelledBy: undefined, ",
     put: "",
   }),
-  mutant("H44f", "a deletion that stops an attempt leaves the key taken", "test/lifecycle/rules.test.ts", {
+  mutant("H44g", "a deletion that stops an attempt leaves the key taken", "test/lifecycle/rules.test.ts", {
     file: "src/jobs/apply/applychanges.ts",
     find: "(bits & UNFINISHED_CANCEL) === 0 && supports",
     put: "bits < 0 && supports",

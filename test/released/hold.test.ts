@@ -12,7 +12,8 @@ import { root, temporaryFolder, until } from "../support/processes.ts";
 import { builtRelease } from "./compat/builds.ts";
 import type { DatedNode } from "./dated.ts";
 import { assertCompatible } from "./kept.ts";
-import { leadFrom, playUnderLoad, restart, WAIT_MS } from "./rolling.ts";
+import { OldPrograms } from "./old-programs.ts";
+import { check, leadFrom, playUnderLoad, restart, WAIT_MS } from "./rolling.ts";
 import { readData, writeData } from "./stored.ts";
 import { lastRelease as version } from "./versions.ts";
 
@@ -30,15 +31,20 @@ async function assertHeld({ client }: Stage): Promise<void> {
 
 test("three members are upgraded under load, are all killed, and go back to the release without losing anything", async (t) => {
   const from = builtRelease(commit);
+  let old!: OldPrograms;
+  t.after(() => old?.stop());
   // The hold stays in the environment, also for the release.
   const steps = [
+    check("start", (stage) => (old = new OldPrograms(stage)).begin("before")),
     restart(0, root, hold),
     restart(1, root, hold, leadFrom(2)),
     restart(2, root, hold, leadFrom(0)),
+    check("go on", () => old.begin("held")),
     faultOf("kill-all"),
     restart(0, from, hold, assertHeld),
     restart(1, from, hold, leadFrom(2)),
     restart(2, from, hold, leadFrom(0)),
+    check("finish", () => old.finish()),
   ];
   assert.deepEqual(await playUnderLoad(t, steps), []);
 });

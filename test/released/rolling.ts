@@ -31,6 +31,11 @@ export function restart(at: number, build: string, env: ChaosNode["env"], before
   };
 }
 
+/** A step without a fault. */
+export function check(name: string, action: Action): Fault {
+  return { name, holdMs: 0, strike: (stage) => action(stage).then(() => ({ whom: "nobody", heal: () => Promise.resolve() })) };
+}
+
 /** The release's followers must understand this build's leader, and its leader this build's followers. */
 export function leadFrom(at: number): Action {
   return async (stage) => {

@@ -20,6 +20,6 @@ for (const httpAllow of [[], ["127.0.0.0/8"]]) {
 
 test("a URL can be a secret in a test", async () => {
   await using pawl = await testPawl({ jobs: [] });
-  await pawl.client.secrets.put("hook", { value: "https://example.org/" });
+  await pawl.client.secrets.set("hook", "https://example.org/");
   assert.equal((await pawl.client.jobs.submit({ job_type: "http", payload, schedule: { cron: "@daily" } })).status, "submitted");
 });
