@@ -10,16 +10,16 @@ import { builtRelease } from "./compat/builds.ts";
 import { LAST_RELEASE } from "./versions.ts";
 
 function upgradeSteps(changelog: string): readonly string[] {
-  const unreleased = changelog.split(/^## /m).find((section) => section.startsWith("[Unreleased]"));
-  const steps = unreleased?.split(/^### /m).find((section) => section.startsWith("Upgrade steps\n"));
+  const [, newest] = changelog.split(/^## /m);
+  const steps = newest?.split(/^### /m).find((section) => section.startsWith("Upgrade steps\n"));
   return steps?.match(/^\| .*/gm)?.slice(1) ?? [];
 }
 
-test("only rows of the unreleased upgrade steps count", () => {
+test("only rows of the newest upgrade steps count", () => {
   const table = (row: string): string => `| If you | What changed | What you gain | What to do |\n|---|---|---|---|\n| ${row} |\n\n`;
   const released = `## [0.7.0]\n\n### Upgrade steps\n\n${table("old")}`;
-  const unreleased = `## [Unreleased]\n\n### Upgrade steps\n\n${table("new")}### Added\n\n${table("other")}`;
-  assert.deepEqual([upgradeSteps(unreleased + released), upgradeSteps(released)], [["| new |"], []]);
+  const newest = `## [0.8.0]\n\n### Upgrade steps\n\n${table("new")}### Added\n\n${table("other")}`;
+  assert.deepEqual([upgradeSteps(newest + released), upgradeSteps(`## [Unreleased]\n\n${released}`)], [["| new |"], []]);
 });
 
 test("each break quotes one of the changelog's upgrade steps", () => {
