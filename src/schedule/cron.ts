@@ -10,7 +10,7 @@
 //
 // Invariants
 //  C4 An answer is strictly after the question, a whole second, and at most scheduleHorizonYears later, unless the local times
-//     have an end of their own; undefined means none.
+//     need no horizon; undefined means none.
 //  C5 The answer to one question also answers every later question before that answer, so that the many jobs that share a schedule
 //     and are due together cost one search. These two numbers are the only state.
 
@@ -30,7 +30,7 @@ const HORIZON_SECONDS = limits.scheduleHorizonYears * 366 * DAY_SECONDS;
 const FAR_SECONDS = 3 * DAY_SECONDS;
 
 /** Local times, as Matcher and Stride have them: the first one at or after a local second, or NEVER. */
-export type LocalTimes = { firstFrom(second: number): number; readonly hasOwnEnd?: true };
+export type LocalTimes = { firstFrom(second: number): number; readonly needsNoHorizon?: true };
 
 export class CronSchedule implements DueTimes {
   private readonly matcher: LocalTimes;
@@ -74,7 +74,7 @@ export class CronSchedule implements DueTimes {
   /** The first due UTC second at or after `second`, or NEVER. Goes through the periods of the zone; in each, local time is linear. */
   private firstFrom(second: number): number {
     let from = Math.max(second, EARLIEST_SECOND);
-    const limit = this.matcher.hasOwnEnd ? LATEST_SECOND : Math.min(from + HORIZON_SECONDS, LATEST_SECOND);
+    const limit = this.matcher.needsNoHorizon ? LATEST_SECOND : Math.min(from + HORIZON_SECONDS, LATEST_SECOND);
     while (from <= limit) {
       const { start, until, offset, shiftAtStart, shiftAtEnd } = this.zone.periodAt(from);
       if (from === start && shiftAtStart > 0 && this.runsAtGapEnd) {

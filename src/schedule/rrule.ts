@@ -100,7 +100,7 @@ export function compileRrule({ lines, lastMs, timezone, gap, overlap }: RruleSpe
 }
 
 class Occurrences implements LocalTimes {
-  readonly hasOwnEnd = true;
+  readonly needsNoHorizon = true;
   private readonly rule: RRuleTemporal | undefined;
   private readonly listed: readonly number[];
   private readonly excluded: ReadonlySet<number>;

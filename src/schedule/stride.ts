@@ -3,6 +3,8 @@
 import { DAY_SECONDS } from "./civil.ts";
 
 export class Stride {
+  /** It always has a next time, however far off its anchor is, so a search needs no horizon. */
+  readonly needsNoHorizon = true;
   private readonly stride: number;
   private readonly first: number;
 

@@ -107,3 +107,8 @@ test("job add --when answers with the schedule and its next three times", async 
   assert.deepEqual(server.asked[0]?.body, { job_id: "a", job_type: "noop", schedule: { when: "Mondays at noon" } });
   assert.match(stderr, /^At 12:00, Monday, UTC\n {2}Mon 2026-11-23 12:00:00 UTC.*\n {2}Mon 2026-11-30 .*\n {2}Mon 2026-12-07 .*\n$/);
 });
+
+test("an error about a schedule in words names no flag that wasn't given", async () => {
+  const { stderr } = await ranWith(["schedule", "next", "every 3 days at 9:00, beginning with 2127-01-11 until 2127-01-10"]);
+  assert.match(stderr, /^pawl: the schedule: no run is scheduled before /);
+});

@@ -160,7 +160,8 @@ function checkWindow(spec: AnySpec, firstMs: number | undefined): void {
   }
   const nextMs = eventsOf({ ...spec, endMs: undefined }).nextAfter(endMs);
   const next = nextMs === undefined ? "" : `; the first run after that would be ${localText(nextMs, zone)}`;
-  throw fieldError("schedule.end_at", `no run is scheduled between ${from} and ${to}${next}`, "unprocessable");
+  const window = startMs === undefined ? `before ${to}` : `between ${from} and ${to}`;
+  throw fieldError("schedule.end_at", `no run is scheduled ${window}${next}`, "unprocessable");
 }
 
 export function presentTimes(spec: Exclude<ScheduleSpec, { kind: "at" }>): ScheduleBody {

@@ -115,6 +115,7 @@ function withFlags(message: string, { command, argv }: Invocation): string {
     if (isExpression && /(?:^|\.)when$/.test(field)) return "the schedule";
     if (/^payload\.(?:argv|command)\b/.test(field) && argv.includes("--")) return "the command";
     const flags = flagsOf(field).filter(has);
+    if (isExpression && flags[0] === "--rrule" && !typed.includes("--rrule")) return "the schedule";
     return flags.find((flag) => typed.includes(flag)) ?? (namesFields || field === "job_id" ? undefined : flags[0]);
   };
   const mention = (field: string): string | undefined => (namesFields ? undefined : flagsOf(field).slice(0, 1).find(has));
