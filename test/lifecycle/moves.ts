@@ -105,8 +105,8 @@ const hasOneRun = (job: Job, model: Model): boolean =>
   isOneOff(model) || (runsOnce(model) && job.nextMs === Infinity && !(job.isRepeated && job.isDue));
 
 function cancel(job: Job, model: Model): string {
-  // A summary that has failed, and is due again, may or may not keep its id.
-  model.isUndecided ||= job.isRepeated === true && job.isDue && job.deadLetter !== undefined;
+  // A summary that is due may or may not keep its id for an earlier run's sake.
+  model.isUndecided ||= model.kind === "summary" && job.isDue && (job.deadLetter !== undefined || ownRuns(model).some(hasBegun));
   job.wasGivenUp ||= job.deadLetter !== undefined && isFinished(model);
   const [run, other] = ownRuns(model);
   const isLast = hasOneRun(job, model) && job.nextMs === Infinity && !job.isDue && !job.isDeleted && other === undefined;

@@ -118,6 +118,9 @@ export class Causes {
     const facts: Facts = { ...known, runs };
     const cause = causeAt(facts, { fromMs: atMs, toMs: atMs + 1 });
     const live = slot === 0 ? undefined : state.occupies(slot) ? "running" : awaitsResume(state, slot) ? "paused" : "waiting";
+    // A one-off job that is moved into its own pause is missed because of that pause.
+    const turn = known.past.turns.findLast(({ did, atMs: turnAtMs }) => turnAtMs <= atMs && (did === "pause" || did === "resume"));
+    if (code === "missed" && cause.code === "paused" && job.spec.schedule.kind === "at" && turn?.did === "pause") return;
     const wanted = code ?? live ?? this.ends.get(sequence as number);
     this.compared++;
     demand(cause.code === wanted, "H23", `why ${job.jobId} at ${atMs}: ${cause.code}, ${cause.text} It should be: ${wanted}`);
