@@ -24,6 +24,7 @@ import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
 import { readV6 } from "./seen6.ts";
 import { readV7, restoreV7 } from "./seen7.ts";
+import { readV8 } from "./seen8.ts";
 import { folderOf, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
@@ -38,6 +39,7 @@ const addedInV4 = ["traceparent"];
 const addedInV5 = ["rate", "burst", "keep", "give_up_on_timeout", "lost_if_evicted"];
 const addedInV6 = ["large_values"];
 const addedInV7 = ["wait_for_target"];
+const addedInV8 = ["expires"];
 
 type Recorded = {
   readonly alone: ApiSnapshot & {
@@ -65,6 +67,9 @@ type Recorded = {
   readonly seventh?: unknown;
   readonly seventhRestored?: unknown;
   readonly incremental?: unknown;
+  /** Likewise for `readV8`. */
+  readonly eighth?: unknown;
+  readonly eighthRestored?: unknown;
 };
 
 async function nodeOn(t: TestContext, version: Version, id: string, ending?: Ending): Promise<DatedNode> {
@@ -86,9 +91,10 @@ function filterMapRows(rows: Rows, choose: (row: Row) => Row | undefined): Rows 
 
 /** Keeps only what doesn't change over time: job definitions and finished runs. */
 function timeless({ number }: Version, { jobs, executions }: ApiSnapshot): { readonly jobs: Rows; readonly executions: Rows } {
-  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6, addedInV7].slice(0, number).flat();
-  // `readV4` sets the debounced jobs again, and a body with a `keep` is gone by then.
-  const untouched = filterMapRows(jobs, (row) => (/:(?:debounced|note:kept|kept-.+)$/.test(String(row["job_id"])) ? undefined : row));
+  const fields = [definition, addedInV2, addedInV3, addedInV4, addedInV5, addedInV6, addedInV7, addedInV8].slice(0, number).flat();
+  // `readV4` sets the debounced jobs again, `readV8` updates the series, and a body with a `keep` is gone by then.
+  const touched = /(?::debounced|-series|:note:kept|:kept-.+)$/;
+  const untouched = filterMapRows(jobs, (row) => (touched.test(String(row["job_id"])) ? undefined : row));
   const defined = filterMapRows(untouched, (row) => Object.fromEntries(fields.map((name) => [name, row[name]])));
   return { jobs: defined, executions: filterMapRows(executions, (row) => (String(row["end_time"]).startsWith("2026") ? row : undefined)) };
 }
@@ -116,7 +122,7 @@ test("the README names the commit of each version", () => {
 for (const version of versions) {
   const data = recorded(version, "data") as Recorded;
   const { alone, member, credentials, records, resumed, third, fourth, restored, fifth, fifthRestored, sixth, sixthRestored } = data;
-  const { seventh, seventhRestored, incremental } = data;
+  const { seventh, seventhRestored, incremental, eighth, eighthRestored } = data;
 
   test(`data of ${version.commit} open whole, and what ran goes on`, async (t) => {
     const node = await nodeOn(t, version, ids.alone);
@@ -133,6 +139,7 @@ for (const version of versions) {
     if (fourth !== undefined) assertCompatible(version, "data of a node, what version 4 added", fourth, await readV4(node));
     if (fifth !== undefined) assertCompatible(version, "data of a node, what version 5 added", fifth, await readV5(node));
     if (sixth !== undefined) assertCompatible(version, "data of a node, what version 6 added", sixth, await readV6(node));
+    if (eighth !== undefined) assertCompatible(version, "data of a node, what version 8 added", eighth, await readV8(node));
     if (seventh !== undefined) assertCompatible(version, "data of a node, what version 7 added", seventh, await readV7(node));
 
     await node.end("SIGKILL");
@@ -154,6 +161,7 @@ for (const version of versions) {
       assertCompatible(version, "data of a backup", restored, await restoreV4(node));
       if (fifth !== undefined) assertCompatible(version, "data of a backup, what version 5 added", fifthRestored, await readV5(node));
       if (sixth !== undefined) assertCompatible(version, "data of a backup, what version 6 added", sixthRestored, await readV6(node));
+      if (eighth !== undefined) assertCompatible(version, "data of a backup, what version 8 added", eighthRestored, await readV8(node));
       if (seventh !== undefined) assertCompatible(version, "data of a backup, what version 7 added", seventhRestored, await readV7(node));
     });
   }

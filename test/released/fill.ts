@@ -10,6 +10,7 @@ import { fillV4 } from "./fill4.ts";
 import { fillV5 } from "./fill5.ts";
 import { fillPastDays, fillV6 } from "./fill6.ts";
 import { fillMoved, fillV7, gateway, scheduleIncremental } from "./fill7.ts";
+import { fillV8 } from "./fill8.ts";
 import { Filler, WAIT_MAX_MS, later, long, now, tenMinutes } from "./filler.ts";
 import type { Version } from "./versions.ts";
 
@@ -130,7 +131,8 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await firstRun(filler);
   if (version.number > 1) credentials.early = await fillAge(filler, "early");
   if (version.number > 2) await fillV3(filler, "early");
-  if (version.number > 6) await fillV7(filler, "early");
+  if (version.number > 7) await fillV8(filler, "early");
+  if (version.number > 6) await fillV7(filler, "early", version.number);
   if (version.number > 5) await fillV6(filler, "early");
   // Version 4 comes last, so that its backup has everything.
   if (version.number > 4) await fillV5(filler, "early");
@@ -143,7 +145,8 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   await filler.see({ full: "completed 3" });
   if (version.number > 1) credentials.late = await fillAge(filler, "late");
   if (version.number > 2) await fillV3(filler, "late");
-  if (version.number > 6) await fillV7(filler, "late");
+  if (version.number > 7) await fillV8(filler, "late");
+  if (version.number > 6) await fillV7(filler, "late", version.number);
   if (version.number > 5) await fillV6(filler, "late");
   if (version.number > 4) await fillV5(filler, "late");
   if (version.number > 3) await fillV4(filler, "late");

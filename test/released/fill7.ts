@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { supports } from "../../src/base/state-versions.ts";
 import { TOKEN, freePorts, until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";
 import { add, returning, type Age } from "./fill2.ts";
@@ -105,11 +106,13 @@ async function fillFinal(filler: Filler, { pawl, order }: Yard): Promise<void> {
   assert.equal((await pawl.jobs(order).cancel({ final: true })).changed, 2);
 }
 
-async function fillLargeValues(filler: Filler, { pawl, namespace, survey }: Yard): Promise<void> {
+async function fillLargeValues(filler: Filler, { pawl, namespace, survey }: Yard, version: number): Promise<void> {
   const [updated, redriven] = [`${namespace}:survey:updated`, `${namespace}:survey:redriven`];
   for (const key of ["updated", "redriven"]) await pawl.enqueue(survey, key, { key });
-  await filler.see({ [redriven]: "failed" });
-  await pawl.jobs(survey).redrive({ steps: "resume", largeValues: true });
+  if (!supports(version, "oneSizeLimit")) {
+    await filler.see({ [redriven]: "failed" });
+    await pawl.jobs(survey).redrive({ steps: "resume", largeValues: true });
+  }
   for (const id of [updated, redriven]) {
     await until(`${id} rests`, WAIT_MAX_MS, async () => (await pawl.status(id)).waits?.some(({ name }) => name === "go") === true);
   }
@@ -158,13 +161,13 @@ export async function fillMoved(filler: Filler): Promise<void> {
   await filler.node.end("SIGTERM");
 }
 
-export async function fillV7(filler: Filler, age: Age): Promise<void> {
+export async function fillV7(filler: Filler, age: Age, version: number): Promise<void> {
   {
     await using yard = await openYard(filler.node, age, "written");
     await fillAlert(filler, yard);
     await fillHooks(filler, yard);
     await fillFinal(filler, yard);
-    await fillLargeValues(filler, yard);
+    await fillLargeValues(filler, yard, version);
   }
   await fillCopies(filler, age);
   await fillRate(filler, age);

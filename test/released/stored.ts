@@ -13,6 +13,7 @@ import { readV4, restoreV4 } from "./seen4.ts";
 import { readV5 } from "./seen5.ts";
 import { readV6 } from "./seen6.ts";
 import { readV7, restoreV7 } from "./seen7.ts";
+import { readV8 } from "./seen8.ts";
 import type { Version } from "./versions.ts";
 
 const LOOPBACK = `[http]\nallow_addresses = ["127.0.0.0/8"]\n`;
@@ -60,6 +61,7 @@ export async function readData(written: Written, build: string, folder: string, 
   const fourth = isV4 ? { fourth: await readV4(first), restored: await restoreV4(restored) } : {};
   const fifth = version.number > 4 ? { fifth: await readV5(first), fifthRestored: await readV5(restored) } : {};
   const sixth = version.number > 5 ? { sixth: await readV6(first), sixthRestored: await readV6(restored) } : {};
+  const eighth = version.number > 7 ? { eighth: await readV8(first), eighthRestored: await readV8(restored) } : {};
   const [incremental] = (await cluster(["incremental"])) as [DatedNode];
   const seventh =
     version.number > 6
@@ -83,6 +85,7 @@ export async function readData(written: Written, build: string, folder: string, 
     ...fifth,
     ...sixth,
     ...seventh,
+    ...eighth,
     member: { told: recovered.told, ...recovered.lasting },
   };
 }

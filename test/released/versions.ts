@@ -14,6 +14,7 @@ export const versions: readonly Version[] = [
   { number: 5, commit: "b43ae8fc" },
   { number: 6, commit: "30979327" },
   { number: 7, commit: "2422cd13" },
+  { number: 8, commit: "2175f2f2" },
 ];
 
 /** The release whose programs must keep working, and from which nodes upgrade one by one. */
