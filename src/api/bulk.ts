@@ -192,17 +192,18 @@ class ListOfJobs {
         return true;
       }
       const before = this.untold.at(-1);
-      this.untold.push(this.tell(read, this.sendWithin(read, this.originOf(chunk)), before));
+      this.untold.push(this.tell(read, this.sendWithin(read, this.originOf(chunk, parsed)), before));
       // Others get their turn between two chunks, also when no line of this one goes to the core.
       await new Promise<void>((resolve) => system.soon(resolve));
     }
     return true;
   }
 
-  private originOf({ bytes, firstLine }: Chunk): OriginOf {
+  private originOf({ bytes, firstLine }: Chunk, { hasTraces, refusals }: ReadChunk): OriginOf {
     const { origin, mode } = this.parts;
     if (origin.key === undefined) return () => origin;
-    const own = hash("sha256", linesWithoutTraces(bytes)) + (mode === undefined ? "" : JSON.stringify(mode));
+    const lines = hasTraces || refusals.size > 0 ? linesWithoutTraces(bytes) : bytes;
+    const own = hash("sha256", lines) + (mode === undefined ? "" : JSON.stringify(mode));
     return (read) => ({ ...origin, key: `${origin.key}#${firstLine}`, bodyHash: chunkHash(own, read) });
   }
 

@@ -36,6 +36,7 @@ export type ReadChunk = {
   readonly batch: Uint8Array<ArrayBuffer> | undefined;
   /** Some run after others, which may stand on earlier lines. */
   readonly hasFollowers: boolean;
+  readonly hasTraces: boolean;
 };
 
 const NEWLINE = 0x0a;
@@ -56,6 +57,7 @@ export function readChunk(
   const refusals = new Map<number, Refusal>();
   const places: number[] = [];
   let hasFollowers = false;
+  let hasTraces = false;
   writer.begin();
   for (let place = 0; place < lines.length; place++) {
     try {
@@ -67,13 +69,14 @@ export function readChunk(
       checkMayMake(caller, spec);
       writer.add(ownId, spec, isFixed?.(body, firstLine + place));
       hasFollowers ||= spec.schedule.kind === "after";
+      hasTraces ||= body.traceparent !== undefined;
       places.push(place);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
       refusals.set(place, error);
     }
   }
-  return { firstLine, lastLine, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers };
+  return { firstLine, lastLine, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers, hasTraces };
 }
 
 /** By which a chunk is known when it comes again: the hash of its bytes, and which of its lines this node would hand to the core. */

@@ -177,7 +177,9 @@ export type Behaviour = keyof typeof introducedIn;
 
 /** Whether a state, or a state version, has this behaviour. */
 export function supports(state: { readonly version: number } | number, behaviour: Behaviour): boolean {
-  return (typeof state === "number" ? state : state.version) >= introducedIn[behaviour];
+  const version = typeof state === "number" ? state : state.version;
+  // The lookup by name is slow, and every run asks several times.
+  return version >= NEWEST_STATE_VERSION || version >= introducedIn[behaviour];
 }
 
 /** Ignoring such a hold would end the way back in silence. Up to the oldest served one, state version N is that of release 0.N.0. */

@@ -31,6 +31,7 @@ import { Claims } from "./lines/claims.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Intake, type DueLists } from "./lines/intake.ts";
 import { KeyOrder } from "./lines/key-order.ts";
+import { jobOf } from "./lines/line-index.ts";
 import { Lines } from "./lines/lines.ts";
 import type { Flow, RunLine } from "./lines/line.ts";
 import { staysDue } from "./schedules/misfire.ts";
@@ -142,7 +143,7 @@ export class Planner {
     this.inFlight = sparseColumn<Uint8Array>(Uint8Array, state.memory.items);
     this.suspects = new Suspects(state, (slot) => this.inFlight[state.itemOfLive(slot)] !== 0);
     this.lateRuns = new LateRuns(state, (item) => due.isDue(item));
-    this.intake = new Intake(due, (item) => this.take(item));
+    this.intake = new Intake(due, (item) => this.take(item), (item) => state.jobs.prefetch(jobOf(state, item)));
   }
 
   /** Returns how many lines were made for the item. */

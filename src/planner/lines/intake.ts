@@ -15,15 +15,21 @@ export interface DueLists {
   isDue(item: number): boolean;
 }
 
+/** So many items are prefetched together. */
+const READ_TOGETHER = 32;
+
 export class Intake {
   /** Whether every item that was due at the last plan has been read. */
   isComplete = false;
   private readonly due: DueLists;
+  private readonly items = new Uint32Array(READ_TOGETHER);
+  private readonly prefetch: (item: number) => void;
   private readonly take: (item: number) => number;
   private isFlooded = false;
 
   /** `take` returns how many lines it had to make for the item. */
-  constructor(due: DueLists, take: (item: number) => number) {
+  constructor(due: DueLists, take: (item: number) => number, prefetch: (item: number) => void) {
+    this.prefetch = prefetch;
     this.due = due;
     this.take = take;
     for (let at = 0; at < lane.count; at++) due.rewind(at);
@@ -49,8 +55,16 @@ export class Intake {
   }
 
   private readLane(at: number, max: number): number {
+    const { items } = this;
     let count = 0;
-    for (let item = 0; count < max && (item = this.due.readDue(at)) !== 0; count++) count += planLimits.readsPerLine * this.take(item);
+    while (count < max) {
+      const wanted = Math.min(READ_TOGETHER, max - count);
+      let found = 0;
+      while (found < wanted && (items[found] = this.due.readDue(at)) !== 0) found++;
+      for (let i = 0; i < found; i++) this.prefetch(items[i] as number);
+      for (let i = 0; i < found; i++) count += 1 + planLimits.readsPerLine * this.take(items[i] as number);
+      if (found < wanted) break;
+    }
     return count;
   }
 }
