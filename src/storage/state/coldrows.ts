@@ -277,9 +277,9 @@ export class ColdRows {
     return { put: storedKey, value, isNew };
   }
 
-  /** A job that is under way during a checkpoint soon needs its definition and its note again. It is copied, as the row may be released. */
+  /** A job that is under way during a checkpoint soon reads or changes these rows. Each is copied, as the row may be released. */
   private keepIfWantedSoon(key: string, row: Uint8Array, seal: number): void {
-    if (!key.startsWith(coldKeys.definitions) && !key.startsWith(coldKeys.notes)) return;
+    if (!key.startsWith(coldKeys.definitions) && !key.startsWith(coldKeys.notes) && !key.startsWith(coldKeys.failedNodes)) return;
     this.frozen.wantedBytes += weightOf(row);
     if (this.frozen.wantedBytes > limits.recentRowsMaxBytes / 2 || this.active.of(key) !== undefined) return;
     this.recent.add(key, { row: new Uint8Array(row), seal });
