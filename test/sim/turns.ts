@@ -4,7 +4,7 @@
 // - The run can use just one node, and is waiting only for capacity on that node.
 // A job that starts in the entry that creates it may overtake no waiting run at all (I32).
 
-import { hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
+import { awaitsResume, hasRoom, isFull, runsMost, sharedObstacle } from "../../src/jobs/apply/admission.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { pauseOf, type ShardClass } from "../../src/jobs/tables/classes.ts";
 import type { KeyId } from "../../src/jobs/keys/ids.ts";
@@ -37,6 +37,7 @@ export function waitersIn(state: State, { withThrottled = false } = {}): Waiter[
   for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
     const job = live.job[slot] as number;
     if (!live.awaitsAttempt(slot) || (live.timerAtMs[slot] as number) > clockMs || runsMost(state, slot, state.classOf(job))) continue;
+    if (awaitsResume(state, slot)) continue;
     const sinceMs = (live.attempt[slot] === 0 && !live.isOfPast(slot) ? live.scheduledAtMs[slot] : live.timerAtMs[slot]) as number;
     const name = live.originOf(slot) === 0 ? `job ${job} due at ${sinceMs}` : `execution ${live.sequence[slot]} due at ${sinceMs}`;
     waiters.push({ job, name, sinceMs, shared: state.classOf(job) });
