@@ -25,10 +25,11 @@ class Crashes extends Leader {
     for (let n = 0; n < workers; n++) this.machine.up(`w${n}`, { slots });
   }
 
-  add(kind: keyof typeof STEPS, count: number): void {
+  add(kind: keyof typeof STEPS, count: number, maxAttempts = 3): void {
+    const retry = { ...spec(at(NOON)).class.retry, maxAttempts };
     for (let n = 0; n < count; n++) {
       const jobId = `${kind}-${this.jobIds.size}`;
-      this.machine.create(jobId, spec(at(NOON), { timeoutMs: HOUR }), this.machine.clockMs);
+      this.machine.create(jobId, spec(at(NOON), { timeoutMs: HOUR, retry }), this.machine.clockMs);
       this.jobIds.set(this.machine.job(jobId), jobId);
     }
   }
@@ -90,7 +91,9 @@ for (const [workers, slots, culprits, healthy] of cases) {
 test("H6k: suspects share a quarter of the slots, say why they wait, and hold up nobody", () => {
   const model = new Crashes(1, 8);
   const { machine } = model;
-  model.add("healthy", 5);
+  // One of a run's last two attempts would wait in a line of its own.
+  const attempts = 5;
+  model.add("healthy", 5, attempts);
   for (let losses = 0; losses < limits.suspectAfterLosses; losses++) {
     model.settle();
     assert.equal(model.running().length, 5);
@@ -106,7 +109,7 @@ test("H6k: suspects share a quarter of the slots, say why they wait, and hold up
   const { slot, self } = model.planner?.waits(machine.clockMs).reasons ?? {};
   assert.deepEqual([slot, self], [3, 0]);
 
-  model.add("healthy", 1);
+  model.add("healthy", 1, attempts);
   model.settle();
   machine.result(machine.only("healthy-5"), "failed", machine.clockMs + 1);
   model.pass(limits.rereadMs);
