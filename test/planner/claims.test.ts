@@ -76,6 +76,13 @@ test("a backlog of old low-priority runs with a key doesn't hold a new high-prio
   assert.equal(crowd.until("high", 10 * MINUTE).others.length, 0);
 });
 
+test("a backlog that is moving reserves nothing, however old its runs are", () => {
+  const crowd = crowdOf([{ slots: 20 }], { large: busy(cpu(3), 100), small: busy(cpu(1), 1) });
+  crowd.pass(MINUTE);
+  assert.ok(crowd.startsOf("small").length > 20);
+  assert.equal(crowd.machine.state.groups.claims, 0);
+});
+
 test("room is kept on one node for a job that needs all of it, and the others go on", () => {
   const crowd = crowdOf([{ slots: 20 }, { slots: 20 }, { slots: 20 }], { small: busy(cpu(1)), plain: busy({}, 3, 50) });
   crowd.addOne("large", cpu(4));
