@@ -15,7 +15,7 @@ export const customers: readonly Mutant[] = [
   mutant("H36b", "a fair queue starts runs before everything due is read", plays, {
     file: "src/planner/planner.ts",
     find: "(from.share.isFair && this.isReading)",
-    put: "false",
+    put: "(false)",
   }),
   mutant("H36c", "starts in flight don't use up a key's turn", plays, {
     file: "src/planner/lines/turns.ts",
