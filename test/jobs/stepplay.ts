@@ -48,8 +48,8 @@ export function checkStepRows(state: State, rows: ReadonlyMap<string, Uint8Array
 }
 
 export class StepPlay extends Play {
-  constructor(members = ["a"], liveMax = 10) {
-    super(members, new Machine({ jobsMax: 20, liveMax }));
+  constructor(members = ["a"], liveMax = 10, version?: number) {
+    super(members, new Machine({ jobsMax: 20, liveMax }), version);
     this.machine.entry([{ kind: "bootstrap", clusterId: "here", idSpace: "x", ...this.state.capacity, shard: 0 }]);
   }
 

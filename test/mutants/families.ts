@@ -13,7 +13,7 @@ export const families: readonly Mutant[] = [
   }),
   mutant("H44a", "a workflow between two cancelled ones runs its catch", library, {
     file: "src/jobs/families/descendants.ts", find: "if (isDoomed && job !== 0)", put: "if (isDoomed && job < 0)",
-  }),
+  }, { file: "src/planner/lines/withheld.ts", find: " && isDoomed(state, job)", put: " && job < 0" }),
   mutant("H44b", "a redrive ignores an ancestor's hook", library, {
     file: "src/jobs/families/redrives.ts", find: "(abilities & abilityBit.onFailure) !== 0", put: "abilities < 0",
   }),

@@ -52,7 +52,7 @@ export const fitness: readonly Mutant[] = [
     find: "return this.recentFailures <= fitnessLimits.witnessFailureShare * this.recent;",
     put: "return true;",
   }),
-  mutant("H57e", "a last attempt waits for a full node, however long", plays, {
+  mutant("H57e", "a last attempt waits for a full node, however long", "test/planner/last-attempts.test.ts", {
     file: "src/planner/placement/pools.ts",
     find: ' || takeShunned("last_resort");',
     put: ";",

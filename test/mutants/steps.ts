@@ -31,7 +31,7 @@ export const steps: readonly Mutant[] = [
   mutant("H30a", "an old attempt stores a step beside the next one", state, {
     file: storing, find: " || live.token[slot] !== token", put: "",
   }),
-  mutant("H30a", "a worker is told that a refused step is stored", simulator, {
+  mutant("H30a", "a worker is told that a refused step is stored", "test/cluster/step-verdicts.test.ts", {
     file: "src/cluster/workers/assignments.ts", find: "stepsReply.refused ?? []", put: "[]",
   }),
   mutant("H30b", "a step is confirmed before it is committed", simulator, {

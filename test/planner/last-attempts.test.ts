@@ -94,3 +94,11 @@ test("a last attempt never goes to a shunned node as its trial", () => {
   shop.leader.settle();
   assert.ok(machine.state.live.awaitsAttempt(slot));
 });
+
+test("a shunned node is the last resort of a run with one attempt, while the others are full", () => {
+  const shop = shopWith(["broken"]);
+  shop.shun("broken");
+  shop.add("job", 1, { ...policy, retry: { ...policy.retry, maxAttempts: 1 } });
+  shop.leader.settle();
+  assert.equal(shop.starts.at(-1), "job");
+});

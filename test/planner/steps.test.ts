@@ -123,8 +123,8 @@ test("H30h: with overlap queue, neither a trigger nor a resumed run starts betwe
 });
 
 test("H30h: sleepers don't block each other after the policy becomes stricter, but they block a new scheduled run", () => {
-  for (const overlap of ["queue", "skip"] as const) {
-    const play = new StepPlay();
+  for (const [overlap, version] of [["queue"], ["skip"], ["skip", 7]] as const) {
+    const play = new StepPlay(undefined, undefined, version);
     const first = play.run("j", {}, hourly);
     play.sleep(first, { name: "nap", forMs: 2.2 * HOUR });
     play.after(HOUR);
