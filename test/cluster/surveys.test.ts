@@ -266,20 +266,22 @@ test("H42e: a job that finishes during a count is counted once", async () => {
   }
 });
 
-test("H42e: a job that is deleted behind a count isn't counted again", async () => {
-  const { play, machine, nodes } = new Cluster(Array(60).fill({ ...plain, isOneOff: true, run: "none" }));
-  let total = 0;
-  let cursor: string | undefined;
-  do {
-    const answer = await (nodes[0] as Queries).answer({ kind: "job_counts", filter: { search: "report" }, cursor });
-    assert.ok(answer.kind === "job_counts");
-    [total, cursor] = [total + answer.counts.total, answer.cursor];
-    if (total === 0 || !cursor?.startsWith("n:") || machine.job("Report-0") === 0) continue;
-    machine.clockMs++;
-    play.ask({ kind: "cancel", jobId: "Report-0", running: "leave" });
-  } while (cursor !== undefined);
-  assert.deepEqual([total, machine.job("Report-0")], [60, 0]);
-});
+for (const [where, jobId] of Object.entries({ behind: "Report-0", "ahead of": "Report-59" })) {
+  test(`H42e: a job that is deleted ${where} a count is counted once`, async () => {
+    const { play, machine, nodes } = new Cluster(Array(60).fill({ ...plain, isOneOff: true, run: "none" }));
+    let total = 0;
+    let cursor: string | undefined;
+    do {
+      const answer = await (nodes[0] as Queries).answer({ kind: "job_counts", filter: { search: "report" }, cursor });
+      assert.ok(answer.kind === "job_counts");
+      [total, cursor] = [total + answer.counts.total, answer.cursor];
+      if (total === 0 || !cursor?.startsWith("n:") || machine.job(jobId) === 0) continue;
+      machine.clockMs++;
+      play.ask({ kind: "cancel", jobId, running: "leave" });
+    } while (cursor !== undefined);
+    assert.deepEqual([total, machine.job(jobId)], [60, 0]);
+  });
+}
 
 test("nothing is revealed about jobs that the caller may not read", async () => {
   const cluster = new Cluster([plain, { ...plain, namespace: "a" }]);

@@ -105,11 +105,13 @@ export const bodies: readonly Mutant[] = [
     find: "gainedAtMs >= limits.removalStallMs",
     put: "gainedAtMs >= 0",
   }),
-  mutant("H34i", "each retry of a forced removal waits anew", "test/api/forced-removal.test.ts", {
-    file: "src/api/routes/forced-removal.ts",
-    find: "waits.get(id) ?? ",
-    put: "",
-  }),
+  mutant(
+    "H34i",
+    "each retry of a forced removal waits anew",
+    "test/api/forced-removal.test.ts",
+    { file: "src/api/routes/forced-removal.ts", find: "waits.get(id) ?? ", put: "" },
+    { file: "src/api/routes/removal-drain.ts", find: "this.waits.get(id) ?? ", put: "" },
+  ),
   mutant("H34h", "a member counts as a copy before its checkpoint", storageTest, {
     file: store,
     find: "    this.fetchedBytes += frame.length;\n",
