@@ -40,7 +40,7 @@ export const managing: readonly Mutant[] = [
     find: 'aheadMs > 0 ? "newer" : "older"',
     put: '"newer"',
   }),
-  mutant("H25i", "a link follows another's job", "test/process/apply.test.ts", {
+  mutant("H25i", "a link follows another's job", "test/api/apply-upstreams.test.ts", {
     file: "src/api/apply/routes.ts",
     find: "if (upstream === undefined) return each;",
     put: "return each;",
