@@ -6,12 +6,14 @@
 // - an incremental backup
 // - the single node after more work: killed with a long log tail, stopped cleanly, and from a backup (see endings.ts)
 // The responses must match what the release itself returned for that data (see make.ts).
+// Of the releases before the last, CI's share opens each one's killed node, and takes the other cases from one of them.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { root, temporaryFolder } from "../support/processes.ts";
+import { SEED } from "../support/seeds.ts";
 import { DatedNode } from "./dated.ts";
 import { endings, endingsOf, openEnding, TAIL, type Ending } from "./endings.ts";
 import type { Credentials } from "./fill2.ts";
@@ -25,7 +27,7 @@ import { readV5 } from "./seen5.ts";
 import { readV6 } from "./seen6.ts";
 import { readV7, restoreV7 } from "./seen7.ts";
 import { readV8 } from "./seen8.ts";
-import { folderOf, recorded, versions, type Version } from "./versions.ts";
+import { folderOf, lastRelease, recorded, versions, type Version } from "./versions.ts";
 
 // oxfmt-ignore
 const definition = [
@@ -147,6 +149,9 @@ for (const version of versions) {
     const stillThere = { ...timeless(version, later.seen), next: later.next };
     assertCompatible(version, "data of a node, years later", { ...timeless(version, alone), next }, stillThere);
   });
+
+  const isDrawn = version.number >= lastRelease.number || version.number === 1 + (SEED % (lastRelease.number - 1));
+  if (process.env["PAWL_TEST_SHARE"] === "1" && !isDrawn) continue;
 
   for (const ending of endings) {
     test(`the work of ${version.commit} is all there (${ending})`, async (t) => {
