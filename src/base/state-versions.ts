@@ -2,7 +2,7 @@
 // version's behaviour never changes (H14).
 
 /** The newest state version that this build understands. */
-export const NEWEST_STATE_VERSION = 8;
+export const NEWEST_STATE_VERSION = 9;
 /** The last release's version. A node raises older data to it before it serves, and it is the lowest hold. */
 export const OLDEST_SERVED_STATE_VERSION = 7;
 export const OLDEST_SERVED_RELEASE = "0.7.0";

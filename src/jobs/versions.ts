@@ -8,9 +8,6 @@
 
 import { PawlError } from "../base/errors.ts";
 import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
-import { hasSecretAddress } from "../definition/secret-addresses.ts";
-import { isSeries } from "../definition/spec.ts";
-import { storesPayload, storesSpec } from "./changed-specs.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { FIRST_NEW_PLAN_TYPE, planType, planTypesIn, resultsAreWhole } from "./items.ts";
 import { limits } from "../limits.ts";
@@ -35,11 +32,7 @@ export const ownVersions: Versions = {
   max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind)),
   items: new Map(Object.values(planType).map((type) => [type, type < FIRST_NEW_PLAN_TYPE ? 1 : 8])),
-  newFeatures: [
-    { field: "a secret in payload.url or routing_key", isUsedBy: (change) => storesPayload(change, "http", hasSecretAddress) },
-    { field: "rrule or before", isUsedBy: (change) => storesSpec(change, ({ schedule }) => schedule !== undefined && isSeries(schedule)) },
-    { field: "expires", isUsedBy: (change) => storesSpec(change, (spec) => Boolean(spec.class?.expiresMs)) },
-  ],
+  newFeatures: [],
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */

@@ -210,7 +210,7 @@ test("a hold gets a note that says whether it came in time, and releasing it one
   assert.match(texts(6, held, { stateVersion: 7 }, held), /^note: \w+ on n1 and n3 holds the data at state version 6,[^\n]*$/);
   assert.match(texts(7, held, { stateVersion: 7 }, { stateVersion: 7 }), /^note: \w+ on n1 came too late[^\n]*$/);
   assert.match(texts(6, held, { stateVersion: 7 }, { stateVersion: 6 }), /^warning: .*\(state version 7 on n2, state version 6 on n3\)/);
-  assert.match(texts(8, { heldVersion: 8 }), /at state version 8, which no earlier release can read/);
+  assert.match(texts(9, { heldVersion: 9 }), /at state version 9, which no earlier release can read/);
   assert.match(texts(6, held, held, { version: "0" }), /^warning: .*\(1 on n1 and n2, 0 on n3\)/);
 });
 

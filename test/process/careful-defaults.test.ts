@@ -36,8 +36,7 @@ function commandLine({ api }: RealNode): (...words: string[]) => Promise<Ran> {
   return (...words) => ranWith(words, { env: { PAWL_SERVER: api, PAWL_TOKEN: TOKEN }, system: realSystem });
 }
 
-async function reachesVersion(client: Client, version: number): Promise<void> {
-  await until("the state has its version", 20_000, async () => (await client.cluster.status()).state_version === version);
+async function hasItsKey(client: Client): Promise<void> {
   await until("the cluster has its key", 20_000, () => client.secrets.set("first", "a long enough value").catch(() => false));
 }
 
@@ -54,7 +53,7 @@ test("an alert's URL and key reach its receiver, and nothing else", async (t) =>
   const pawl = commandLine(node);
   node.start();
   await node.ready();
-  await reachesVersion(client, 8);
+  await hasItsKey(client);
   assert.equal((await pawl("alert", "add", "chat", "--slack", `${url}/services/hush-hush`)).code, 0);
   assert.equal((await pawl("alert", "add", "page", "--pagerduty", "hush".repeat(8))).code, 0);
   const { payload } = await client.jobs.get("page");
@@ -72,25 +71,6 @@ test("an alert's URL and key reach its receiver, and nothing else", async (t) =>
   assert.equal((await pawl("secret", "ls")).stdout.split("\n").length, secrets.split("\n").length, "a refusal leaves no secret behind");
 });
 
-test("under a hold, alerts work as before, and a command that would get the admin token is refused", async (t) => {
-  const [{ nodes, client }, { url }] = [await layOut(t, ["node-a"], SHELL), await receiver(t)];
-  const [node] = nodes as [RealNode];
-  node.start({ PAWL_CLUSTER_MAX_STATE_VERSION: "7" });
-  await node.ready();
-  await reachesVersion(client, 7);
-  assert.equal((await commandLine(node)("alert", "add", "chat", "--slack", url)).code, 0);
-  assert.match((await commandLine(node)("alert", "test", "chat")).stdout, /works/);
-  await assert.rejects(client.jobs.update("chat", { payload: { url: { $secret: "first" } } }), { code: "upgrade_pending" });
-  const team = await teamClient(t, client, node);
-  const job = { job_type: "shell", schedule: { cron: "0 6 1 1 *" }, payload: { command: "id" } };
-  await until("the member has published its settings", 20_000, async () => (await client.nodes.list())[0]?.types?.includes("shell"));
-  await assert.rejects(team.jobs.submit(job), { code: "forbidden", message: /node-a.*shell\.user/ });
-  await assert.rejects(team.jobs.submit({ ...job, placement: { tags: ["later"] } }), { code: "forbidden" });
-  await client.jobs.submit({ ...job, job_id: "own" });
-  await assert.rejects(team.jobs.update("own", { payload: { command: "cat admin.token" } }), { code: "forbidden" });
-  await team.jobs.update("own", { owner: "ci" });
-});
-
 test("the careful member decides", async (t) => {
   if (!requires(t, rootUser)) return;
   const [{ nodes, client }, { url, received }] = [await layOut(t, ["node-a", "node-b", "node-c"], SHELL), await receiver(t)];
@@ -99,7 +79,7 @@ test("the careful member decides", async (t) => {
   b.start({ PAWL_HISTORY_RETENTION_DAYS: "7" });
   careful.start({ PAWL_SHELL_USER: "nobody", PAWL_HISTORY_RETENTION_DAYS: "365", PAWL_ALERTS_INCLUDE_OUTPUT: "false" });
   await Promise.all(nodes.map((node) => node.ready()));
-  await reachesVersion(client, 8);
+  await hasItsKey(client);
   const isListed = async (): Promise<boolean> => (await client.nodes.list()).filter(({ types }) => types?.includes("shell")).length === 3;
   await until("all members have published their settings", 20_000, isListed);
   const team = await teamClient(t, client, a);

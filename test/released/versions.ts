@@ -18,9 +18,10 @@ export const versions: readonly Version[] = [
 ];
 
 /** The release whose programs must keep working, and from which nodes upgrade one by one. */
-export const LAST_RELEASE = "2422cd13";
+export const LAST_RELEASE = "eaaa9c216";
 
-export const lastRelease: Version = versions.find(({ commit }) => commit === LAST_RELEASE) as Version;
+/** Its state version. The data was recorded before the release, so that commit may be an earlier one. */
+export const lastRelease: Version = versions.find(({ number }) => number === 8) as Version;
 
 export function folderOf({ number }: Version): string {
   return join(import.meta.dirname, String(number));

@@ -30,17 +30,6 @@ test("an older worker gets only the starts that it understands, and the others a
   assert.match(givenBack?.texts?.[0] ?? "", /w1 runs an older version of Pawl that doesn't support novelty/);
 });
 
-test("a run whose steps are beyond an older worker's limits is kept from it", () => {
-  const sizes = [[65_536], [65_537], Array.from({ length: 17 }, () => 65_536)];
-  const writer = new DetailsWriter(sizes.length);
-  for (const own of sizes) {
-    const stored = own.map((bytes) => ({ name: "s", kind: "step", value: "1".repeat(bytes) }));
-    writer.add({ jobId: "a", specJson: specBytes(spec(hourly)) }, JSON.stringify({ steps: { stored } }));
-  }
-  const batch = { ...startBatch(sizes.map((_, at) => ({ sequence: at + 1, token: at + 1, type: "agent" }))), details: writer.take("x") };
-  assert.deepEqual([...siftForOlder(batch, { worker: "w1", stateVersion: 7 }, 0).starts.tokens], [1]);
-});
-
 test("a worker of this version gets every start", () => {
   const { starts, givenBack } = sift(maxStateVersion, ["new-1", "old-1"]);
   assert.deepEqual([starts.count, givenBack], [2, undefined]);

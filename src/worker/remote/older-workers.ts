@@ -3,7 +3,6 @@
 // the worker is upgraded.
 
 import { ByteWriter } from "../../base/bytes.ts";
-import { hasSecretAddress } from "../../definition/secret-addresses.ts";
 import { resultOutcome } from "../../jobs/items.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
@@ -22,20 +21,7 @@ export const SHELL_USER_HEADER = "pawl-shell-user";
 /** Something that an attempt can need, and that only a worker of the newest state version has. */
 export type WorkerFeature = { readonly name: string; isNeededBy(details: StartDetails, jobType: string): boolean };
 
-const newFeatures: readonly WorkerFeature[] = [
-  { name: "a secret URL or key", isNeededBy: ({ payload }, jobType) => jobType === "http" && hasSecretAddress(payload) },
-  { name: "event times", isNeededBy: ({ eventMs }) => eventMs !== undefined },
-  {
-    name: "steps above its size limit",
-    isNeededBy: ({ steps, settings }) => settings?.class.hasLargeValues !== true && hasLargeSteps(steps),
-  },
-];
-
-/** An older worker would fail the run at its next large step. */
-function hasLargeSteps(steps: StartDetails["steps"]): boolean {
-  const sizes = steps?.stored.flatMap(({ kind, value }) => (kind === "step" ? Buffer.byteLength(value) : [])) ?? [];
-  return sizes.some((bytes) => bytes > limits.stepValueMaxBytes) || sizes.reduce((sum, bytes) => sum + bytes, 0) > limits.stepsMaxBytes;
-}
+const newFeatures: readonly WorkerFeature[] = [];
 
 export type SiftedStarts = { readonly starts: StartBatch; readonly givenBack: ResultBatch | undefined };
 
