@@ -428,7 +428,7 @@ const retrySteps = optional(Type.Array(Type.String({ minLength: 1, maxLength: li
   minItems: 1, maxItems: limits.stepsMax, description: "Resumes, and runs these steps again although their failures are stored",
 }));
 const forceRedrive = optional(Type.Boolean({ description: "Redrives a workflow although it may have been undone" }));
-const enlarge = optional(Type.Boolean({ description: "Does nothing, unless the state version is held at 7" }));
+const enlarge = optional(Type.Boolean({ description: "Does nothing" }));
 const redriveChoice = { steps, retry: retrySteps, force: forceRedrive, large_values: enlarge };
 export const redrive = input({ execution_id: optional(executionId), ...redriveChoice });
 export const executionRedrive = input(redriveChoice);

@@ -4,10 +4,10 @@
 /** The newest state version that this build understands. */
 export const NEWEST_STATE_VERSION = 9;
 /** The last release's version. A node raises older data to it before it serves, and it is the lowest hold. */
-export const OLDEST_SERVED_STATE_VERSION = 7;
-export const OLDEST_SERVED_RELEASE = "0.7.0";
+export const OLDEST_SERVED_STATE_VERSION = 8;
+export const OLDEST_SERVED_RELEASE = "0.8.0";
 
-/** The state version that introduced each behaviour. Only apply, storage and migrations/ meet a state without those up to version 7. */
+/** The state version that introduced each behaviour. Only apply, storage and migrations/ meet a state without those up to version 8. */
 export const introducedIn = {
   deadLetters: 2,
   namespaces: 2,
@@ -109,16 +109,10 @@ export const introducedIn = {
   /** An update gives `large_values` to a job's unfinished runs, and a redrive gives it to a failed job. */
   lateLargeValues: 7,
 
-  /** An HTTP job's URL and a PagerDuty key can be secrets. */
-  secretAddresses: 8,
-  /** A command that a non-admin wrote doesn't run as a member's own user. */
-  untrustedCommands: 8,
   /** With the overlap policy `skip`, runs of every kind wait for each other. */
   strictSkip: 8,
   /** A job's due times wait through a change while no node can run it. */
   changesWithoutNode: 8,
-  /** A worker's offer says as whom it runs commands. */
-  shellUsers: 8,
   /** A set keeps the labels of a change that the leader hadn't applied yet, and is refused if a job would have too many. */
   keptLabels: 8,
   /** The recovery of a sole member keeps its waiting at-most-once runs, and its jobs on hold. */
@@ -147,8 +141,6 @@ export const introducedIn = {
   oneSetOfRules: 8,
   /** A run that waits to retry stores the nodes on which it has failed. */
   failedNodes: 8,
-  /** Every member reads a cursor of dead letters that names what was read ahead. Apply doesn't change. */
-  lettersAhead: 8,
   /** A cancelled job whose attempt completes counts as completed, and a paused job's queued run doesn't start. */
   promptStops: 8,
   /** A request that has gone unanswered for a while takes no slot. */
@@ -191,5 +183,5 @@ export function whyHoldIsTooLow(held: number): string | undefined {
 
 /** Whether a version, as a server or a member reports it, is from before the oldest served release. */
 export function isReleaseTooOld(version: string): boolean {
-  return /^0\.[0-6]\./.test(version);
+  return /^0\.[0-7]\./.test(version);
 }

@@ -51,7 +51,7 @@ export function mayBeTooNew({ code, message }: PawlError): boolean {
   return code === "invalid" || (code === "not_found" && message.startsWith("there is no /"));
 }
 
-/** The refusal of a server that is older than 0.7.0, given the `version` that it reports. */
+/** The refusal of a server that is older than the last release, given the `version` that it reports. */
 export function oldServerRefusal(version: unknown): PawlError | undefined {
   if (typeof version !== "string" || !isReleaseTooOld(version)) return undefined;
   const needed = `${OLDEST_SERVED_RELEASE} or later is needed`;

@@ -76,7 +76,7 @@ export const keys = {
   ),
   maxStateVersion: {
     ...key(
-      "cluster.max_state_version", "integer", `a state version from ${OLDEST_SERVED_STATE_VERSION} to ${NEWEST_STATE_VERSION}`, "7",
+      "cluster.max_state_version", "integer", `a state version from ${OLDEST_SERVED_STATE_VERSION} to ${NEWEST_STATE_VERSION}`, "8",
       "holds the data format at this state version, so that you can roll back an upgrade; default: no hold",
       // A lower hold gets a refusal of its own.
       between(1, NEWEST_STATE_VERSION),

@@ -155,8 +155,8 @@ export const policyRows = {
   /** Does nothing from state version 8. Before, it allows steps and signals of up to 256 KiB each. */
   large_values: {
     key: "hasLargeValues", kind: "boolean", optional: true,
-    schema: { description: "Does nothing, unless the state version is held at 7" },
-    flag: "--large-values", help: "does nothing, unless the state version is held at 7",
+    schema: { description: "Does nothing" },
+    flag: "--large-values", help: "does nothing",
   },
   /** How long a run of an HTTP job waits for an unreachable target without using attempts, such as "7d". */
   wait_for_target: {

@@ -2,7 +2,6 @@
 // finished job, and so that they apply at any state version.
 
 import { PawlError } from "../base/errors.ts";
-import { supports } from "../base/state-versions.ts";
 import type { JobSpec, SpecSettings } from "../definition/spec.ts";
 import type { StepWrite } from "../definition/steps.ts";
 import type { UpsertTarget } from "../jobs/apply/upsert.ts";
@@ -24,9 +23,7 @@ const BATCH_MAX_BYTES = limits.bulkChunkGrowthMax * limits.bulkChunkMaxBytes;
 export function labelsAfterSet(state: State, { job, ended, spec }: UpsertTarget, wanted: SpecSettings): Labels | undefined {
   if (state.jobs.has(job, jobFlags.deleted)) return undefined;
   const old = job === 0 && ended?.outline !== undefined ? settingsOf(wholeDefinition(state, ended)) : spec;
-  const labels = keptLabels(old, wanted);
-  // Earlier versions of apply don't refuse too many.
-  return Object.keys(labels ?? {}).length <= limits.labelsMax || supports(state, "keptLabels") ? labels : undefined;
+  return keptLabels(old, wanted);
 }
 
 /** A copy of the batch with these specs, which have more labels. */

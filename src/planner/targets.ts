@@ -14,7 +14,6 @@ import { isParked, isWoken, targetOfJob, targetOfRun, targetWaitMs, waitLeftMs }
 import { eligibleNodes } from "../jobs/views/waiting.ts";
 import { targetLimits } from "../limits/targets.ts";
 import type { RunLine } from "./lines/line.ts";
-import { supports } from "../base/state-versions.ts";
 import { freedSlots, isUnanswered, targetOfRequest } from "../jobs/targets/unanswered.ts";
 import { limits } from "../limits.ts";
 import { add, type Reserved } from "./placement/reserved.ts";
@@ -221,7 +220,7 @@ export class SlowTargets {
       const timeoutMs = (timerAtMs[slot] as number) - (startedAtMs[slot] as number) - limits.timeoutGraceMs;
       if (nowMs - (startedAtMs[slot] as number) >= Math.min(targetLimits.slowMs, timeoutMs / 2)) this.slowAtMs = nowMs;
     }
-    this.isWary = Math.abs(nowMs - this.slowAtMs) < targetLimits.waryMs && supports(state, "freedSlots");
+    this.isWary = Math.abs(nowMs - this.slowAtMs) < targetLimits.waryMs;
     for (const [target, untilMs] of this.trustedUntilMs) if (untilMs <= nowMs) this.trustedUntilMs.delete(target);
   }
 

@@ -4,7 +4,6 @@
 
 import { serviceBodies, withDiscordVersion } from "../base/alertservices.ts";
 import { PawlError } from "../base/errors.ts";
-import { supports } from "../base/state-versions.ts";
 import { limits } from "../limits.ts";
 
 export type AlertForm = { readonly job_type: "http" | "email" | "shell"; readonly payload: Readonly<Record<string, unknown>> };
@@ -46,15 +45,15 @@ export type SecretStore = { set(name: string, value: string): Promise<unknown>; 
 
 /**
  * Calls `submit` with a form whose URL or PagerDuty key is a new secret, so that no listing or export shows it. The secret's name ends with
- * `random` in digits and letters, so it replaces no other. A cluster at `stateVersion` 7 gets the form as it is.
+ * `random` in digits and letters, so it replaces no other.
  */
 export async function withAddressHidden<T>(
   form: AlertForm,
-  { alert, random, stateVersion = 0 }: { readonly alert: string; readonly random: number; readonly stateVersion: number | undefined },
+  { alert, random }: { readonly alert: string; readonly random: number },
   secrets: SecretStore,
   submit: (form: AlertForm) => Promise<T>,
 ): Promise<T> {
-  if (form.job_type !== "http" || !supports(stateVersion, "secretAddresses")) return submit(form);
+  if (form.job_type !== "http") return submit(form);
   const { url, body } = form.payload as { readonly url: string; readonly body?: { readonly routing_key?: string } };
   const name = `${(alert.match(/[A-Za-z0-9]+/g) ?? ["alert"]).join("-").slice(0, 50)}-${random.toString(36).slice(2, 10)}`;
   const reference = { $secret: name };

@@ -415,7 +415,7 @@ export class FakeBackend implements Backend {
   }
 
   memberApi(): Member {
-    return { selfId: "n1", clusterName: "test", version: "0.7.0" };
+    return { selfId: "n1", clusterName: "test", version: "0.8.0" };
   }
 }
 

@@ -40,12 +40,12 @@ function responseTo(headers: IncomingMessage["headers"]): string {
 }
 
 test("a worker gets upgrade_pending until the cluster has a key", () => {
-  assert.match(responseTo({ [STATE_VERSION_HEADER]: "7" }), /^HTTP\/1\.1 409 .*(?=.*"upgrade_pending")(?=.*cluster key)/s);
+  assert.match(responseTo({ [STATE_VERSION_HEADER]: "8" }), /^HTTP\/1\.1 409 .*(?=.*"upgrade_pending")(?=.*cluster key)/s);
 });
 
-test("H59g: a worker from before 0.7.0 is told to upgrade", () => {
-  for (const headers of [{}, { [STATE_VERSION_HEADER]: "6" }, { [STATE_VERSION_HEADER]: "new" }]) {
-    assert.match(responseTo(headers), /^HTTP\/1\.1 409 .*this worker is older than 0\.7\.0.*upgrade Pawl on the worker/s);
+test("H59g: a worker from before 0.8.0 is told to upgrade", () => {
+  for (const headers of [{}, { [STATE_VERSION_HEADER]: "7" }, { [STATE_VERSION_HEADER]: "new" }]) {
+    assert.match(responseTo(headers), /^HTTP\/1\.1 409 .*this worker is older than 0\.8\.0.*upgrade Pawl on the worker/s);
   }
 });
 

@@ -7,7 +7,7 @@ import { fakeServer, ranWith } from "./helpers.ts";
 
 test("an alert that won't do what its author expects is added with a warning", async (t) => {
   const fake = await fakeServer(t, {
-    "GET /api/v1/cluster": { body: { state_version: 7 } },
+    "PUT /api/v1/secrets/*": { body: { name: "a" } },
     "POST /api/v1/jobs": { status: 201, body: { status: "submitted", job_id: "a" } },
   });
   const key = "k".repeat(32);

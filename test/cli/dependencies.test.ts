@@ -173,7 +173,7 @@ test("an alert is built from its receiver, events and filter, and named after it
     taken-- > 0
       ? { status: 409, body: { code: "exists", detail: "there is one" } }
       : { status: 201, body: { status: "submitted", job_id: "alert-email-2" } };
-  const fake = await fakeServer(t, { "GET /api/v1/cluster": { body: { state_version: 7 } }, "POST /api/v1/jobs": submit });
+  const fake = await fakeServer(t, { "PUT /api/v1/secrets/*": { body: { name: "a" } }, "POST /api/v1/jobs": submit });
   const add = (...words: string[]): Promise<Ran> => ranWith(["alert", "add", ...words], { env: fake.env });
   const made = await add("--on", "failed", "--on", "missed", "--email", "ops@example.com");
   assert.deepEqual([made.code, made.stdout], [0, "submitted alert-email-2\n"]);
@@ -186,10 +186,12 @@ test("an alert is built from its receiver, events and filter, and named after it
   assert.deepEqual(fake.asked.at(-1)?.body, { job_id: "both", ...email, payload: { to: "ops@example.com,dba@example.com" } });
   const scope = ["--match", "etl-*", "--namespace", "prod", "--label", "tier=1"];
   await add("late", "--on", "overdue", "--after", "30m", "--every", "10m", ...scope, "--webhook", "http://127.0.0.1/x");
+  const secret = fake.asked.at(-2);
+  assert.deepEqual(secret?.body, { value: "http://127.0.0.1/x" });
   assert.deepEqual(fake.asked.at(-1)?.body, {
     job_id: "late",
     job_type: "http",
-    payload: { url: "http://127.0.0.1/x" },
+    payload: { url: { $secret: secret.url.split("/").at(-1) } },
     alert: {
       on: ["overdue"],
       after: "PT1800S",

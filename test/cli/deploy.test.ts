@@ -108,9 +108,9 @@ test("a held cluster can be downgraded, and its last hold is released after a ba
   assert.equal(planOf([released, released]), `${roll("b")}, drain a, backup a, install a, resume a`);
 });
 
-test("a running member from before 0.7.0 stops a deploy before it installs anything", () => {
+test("a running member from before 0.8.0 stops a deploy before it installs anything", () => {
   const tooOld: Row = { ...OLD, isTooOld: true };
-  assert.throws(() => planOf([OLD, tooOld, OLD]), /older than 0\.7\.0, or a hold below 7, as on b\. First deploy 0\.7\.0/);
+  assert.throws(() => planOf([OLD, tooOld, OLD]), /older than 0\.8\.0, or a hold below 8, as on b\. First deploy 0\.8\.0/);
   assert.equal(nextStep(factsOf([{}, { ...tooOld, ...STOPPED }]), GOAL)?.kind, "backup");
 });
 

@@ -104,7 +104,7 @@ export async function fakeServer(
     const isCheck = url === CHECK_PATH && !(`GET ${url}` in answers);
     if (!url.endsWith("/why") && !isCheck) asked.push({ method, url, token: headers.authorization ?? "", body: received, condition });
     const missing: Canned = { status: 404, body: { code: "not_found" } };
-    const answer = answers[`${method} ${url.split("?")[0]}`] ?? missing;
+    const answer = answers[`${method} ${url.split("?")[0]}`] ?? answers[`${method} ${url.replace(/[^/]+$/, "*")}`] ?? missing;
     const canned = typeof answer === "function" ? answer(url, String(headers["idempotency-key"]), headers["pawl-clock"]) : answer;
     const { status = 200, body, text: sent = JSON.stringify(body), headers: more } = canned;
     response.writeHead(status, { "content-type": "application/json", ...more }).end(Buffer.isBuffer(body) ? body : sent);

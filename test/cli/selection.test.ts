@@ -50,13 +50,13 @@ test("a selection that could be wider than was meant sends nothing", async (t) =
 test("a request that an old server refuses isn't sent again, and the message says to upgrade the members", async (t) => {
   const unknown = (field: string): Canned => ({ status: 400, body: { code: "invalid", field, detail: `${field}: unknown field` } });
   const { env, asked } = await fakeServer(t, {
-    "GET /api/v1/auth/me": { body: { version: "0.6.0" } },
+    "GET /api/v1/auth/me": { body: { version: "0.7.0" } },
     "POST /api/v1/erasures": unknown("dry_run"),
     "GET /api/v1/dead-letters": unknown("paused"),
     "GET /api/v1/cluster/backup": (url) => (url.includes("?") ? unknown("consistency") : { text: "stale" }),
     "GET /api/v1/counts/jobs": { status: 404, body: { code: "not_found", detail: "there is no /api/v1/counts/jobs" } },
   });
-  const stderr = "pawl: the server runs Pawl 0.6.0, but 0.7.0 or later is needed; upgrade the members first\n";
+  const stderr = "pawl: the server runs Pawl 0.7.0, but 0.8.0 or later is needed; upgrade the members first\n";
   for (const line of ["job erase --prefix a --dry-run", "dead-letter redrive --all --skip-paused", "backup -", "job ls --count"]) {
     assert.deepEqual(await ranWith(line.split(" "), { env }), { code: 1, stdout: "", stderr }, line);
     assert.equal(asked.splice(0).filter(({ url }) => url !== "/api/v1/auth/me").length, 1, line);

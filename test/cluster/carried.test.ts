@@ -100,7 +100,7 @@ test("with --paused the new cluster starts nothing until it is told to go on", a
   await restored(disk, heirOf("d", { atMs: BEGIN_MS, paused: true }));
   const { state, close } = await started(disk);
   // A hold that the restore doesn't know of may still apply, so newer versions are left to the leader.
-  assert.deepEqual([state.version, state.settings.halt?.by, state.settings.halt?.atMs], [7, "restore", BEGIN_MS]);
+  assert.deepEqual([state.version, state.settings.halt?.by, state.settings.halt?.atMs], [8, "restore", BEGIN_MS]);
   await close();
 });
 

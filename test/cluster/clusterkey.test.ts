@@ -17,7 +17,7 @@ class Nodes {
   readonly ids = new Set<string>();
   readonly running = new Map<string, ClusterKey>();
   leader = "a";
-  version = 7;
+  version = 8;
   text = "";
   drawn = 0;
   sent = 0;
@@ -85,7 +85,7 @@ test("a key takes effect only once older data is raised, and every member is rea
   for (const id of ["a", "b", "c"]) nodes.start(id);
   nodes.pass();
   assert.equal(nodes.files.size, 0);
-  nodes.version = 7;
+  nodes.version = 8;
   nodes.away.add("c");
   nodes.pass();
   assert.equal(nodes.common("a", "b", "c"), "none");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { DAY_MS } from "../../src/base/duration.ts";
-import { introducedIn } from "../../src/base/state-versions.ts";
+import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
 import { Queries } from "../../src/cluster/answers/queries.ts";
 import { Shortlist } from "../../src/cluster/answers/search/shortlist.ts";
 import { limits } from "../../src/limits.ts";
@@ -36,9 +36,9 @@ class Reader {
   private readonly list: List;
   private member: Queries;
 
-  constructor(list: List, count: number, version: number = introducedIn.lettersAhead) {
+  constructor(list: List, count: number) {
     this.list = list;
-    this.play = new BodyPlay(version, new Machine({ ...smallCapacity, jobsMax: 500 }));
+    this.play = new BodyPlay(NEWEST_STATE_VERSION, new Machine({ ...smallCapacity, jobsMax: 500 }));
     this.expected = Array.from({ length: count }, (_, number) => idOf(number));
     for (const jobId of this.expected) this.add(jobId);
     if (list.sort === "-time") this.expected.reverse();
@@ -131,11 +131,4 @@ test("a scan serves pages only for a bounded time, however often they come", asy
   await reader.read(1);
   reader.nowMs++;
   assert.deepEqual(await reader.read(), reader.expected.toSpliced(21, 0, `${idOf(20)}-new`));
-});
-
-test("under a hold, a cursor of dead letters is a position alone, which older members read", async () => {
-  const reader = new Reader(lists["dead letters, newest first"], 40, introducedIn.lettersAhead - 1);
-  await reader.read(3);
-  assert.match(reader.cursor ?? "", /^t:\d+_\d+_0_job-0028$/);
-  assert.deepEqual(await reader.read(), reader.expected);
 });

@@ -48,7 +48,7 @@ test("a node publishes its resources once its cluster serves, and retries only u
   assert.equal(replica.after(2), 0, "the cluster has not begun");
   machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
   assert.equal(replica.after(2), 0, "the data is outdated");
-  machine.entry([{ kind: "raiseVersion", to: 7 }]);
+  machine.entry([{ kind: "raiseVersion", to: 8 }]);
   replica.isHeard = false;
   assert.equal(replica.after(2), 2);
   replica.isHeard = true;
@@ -67,7 +67,7 @@ test("a withdrawn type is published at once", () => {
   machine.up("n");
   machine.entry([{ kind: "bootstrap", clusterId: "c", idSpace: "s", shard: 0, ...machine.state.capacity }]);
   const withdraw = replica.keep();
-  machine.entry([{ kind: "raiseVersion", to: 7 }]);
+  machine.entry([{ kind: "raiseVersion", to: 8 }]);
   const published = (types: string[]): unknown => {
     withdraw(types);
     return machine.state.nodes.find("n")?.offer?.withdrawn;

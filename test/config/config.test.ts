@@ -216,10 +216,10 @@ test("a hold comes only from the environment, which an older release can start w
   const dir = folder(t);
   const file = put(join(dir, "c.toml"), alone);
   const held = (value: string, from = file) => () => load(from, { env: { PAWL_CLUSTER_MAX_STATE_VERSION: value } }).cluster.heldVersion;
-  assert.deepEqual([held("7")(), held("8")(), held("")()], [7, 8, undefined]);
-  for (const value of ["10", "0.7.0"]) assert.match(refusal(dir, held(value)), /expected a state version from 7 to 9/);
-  assert.match(refusal(dir, held("6")), /remove it or set it to 7, which ends the way back to 0\.6\.0/);
-  const advice = /would refuse to start with this; remove it, and set PAWL_CLUSTER_MAX_STATE_VERSION=7 in the environment/;
-  assert.match(refusal(dir, held("7", put(join(dir, "d.toml"), `${alone}max_state_version = 7\n`))), advice);
-  assert.match(refusal(dir, () => load(file, { flags: { "cluster-max-state-version": "7" } })), advice);
+  assert.deepEqual([held("8")(), held("9")(), held("")()], [8, 9, undefined]);
+  for (const value of ["10", "0.7.0"]) assert.match(refusal(dir, held(value)), /expected a state version from 8 to 9/);
+  assert.match(refusal(dir, held("7")), /remove it or set it to 8, which ends the way back to 0\.7\.0/);
+  const advice = /would refuse to start with this; remove it, and set PAWL_CLUSTER_MAX_STATE_VERSION=8 in the environment/;
+  assert.match(refusal(dir, held("8", put(join(dir, "d.toml"), `${alone}max_state_version = 8\n`))), advice);
+  assert.match(refusal(dir, () => load(file, { flags: { "cluster-max-state-version": "8" } })), advice);
 });

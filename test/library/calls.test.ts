@@ -96,8 +96,8 @@ test("a server is asked for its version only after a refusal, and only until it 
   const cluster = new Scripted();
   const seen: string[] = [];
   for (const [version, code] of [
-    ["0.6.0", "exists"],
-    ["0.6.0", "invalid"],
+    ["0.7.0", "exists"],
+    ["0.7.0", "invalid"],
     ["0.10.0", "invalid"],
     ["0.10.0", "invalid"],
   ] as const) {
@@ -110,10 +110,10 @@ test("a server is asked for its version only after a refusal, and only until it 
 });
 
 test("a connection that asks for its namespace refuses an old server at once", async () => {
-  const cluster = Object.assign(new Scripted({}), { version: "0.6.0" });
+  const cluster = Object.assign(new Scripted({}), { version: "0.7.0" });
   await assert.rejects(cluster.pawl.enqueue(mail, 1, { key: 1 }), {
     code: "upgrade_pending",
-    message: /0\.6\.0.*upgrade the members first/,
+    message: /0\.7\.0.*upgrade the members first/,
   });
   assert.deepEqual(cluster.requests, []);
 });

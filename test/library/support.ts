@@ -26,7 +26,7 @@ export class Scripted {
   readonly warnings: string[] = [];
   readonly pawl: PawlConnection;
   /** What the cluster says when it is asked for its version. Those requests are only counted. */
-  version = "0.7.0";
+  version = "0.8.0";
   versionReads = 0;
 
   constructor({ namespace }: { readonly namespace?: string } = { namespace: "shop" }) {

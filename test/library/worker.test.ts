@@ -109,7 +109,7 @@ test("while jobs come often but singly, each costs one request, and no result is
 });
 
 test("a worker hands back what an old member gives it, leaves, and rejects", async () => {
-  const cluster = Object.assign(new Scripted(), { version: "0.6.0" });
+  const cluster = Object.assign(new Scripted(), { version: "0.7.0" });
   const done = cluster.pawl.work([defineJob("job", { run: () => assert.fail() })]);
   const refused = assert.rejects(done, { code: "upgrade_pending", message: /upgrade the members first/ });
   (await cluster.one()).reply({ ...QUIET, attempts: [{ token: "9", type: "job" }], features: ["steps"] });

@@ -110,7 +110,7 @@ export type NodeOverrides = {
 
 export const someone: LinkIdentity = {
   cluster: "test", clusterId: "c1", node: "a", incarnation: 1, birth: "00000000000000a1", version: "0.1.0",
-  capabilities: { stateVersion: 7, entryKinds: 2 }, membership: 0,
+  capabilities: { stateVersion: 8, entryKinds: 2 }, membership: 0,
 };
 
 export function makeNode(id: string, ports: Record<string, number>, overrides: NodeOverrides = {}): TestNode {

@@ -277,16 +277,16 @@ test("a joining node hears nobody that it was not given before it knows which cl
 
 test("what a node can read is told to its peers", async () => {
   const [a, b] = await makePair();
-  assert.deepEqual(a.watch.of("up")[0]?.identity.capabilities, { stateVersion: 7, entryKinds: 2 });
+  assert.deepEqual(a.watch.of("up")[0]?.identity.capabilities, { stateVersion: 8, entryKinds: 2 });
   await closeAll(a, b);
 });
 
-test("H14d: a member below state version 7 gets no link in either direction, and the reason is logged", async () => {
+test("H14d: a member below state version 8 gets no link in either direction, and the reason is logged", async () => {
   const ports = await freePorts("a", "b");
-  const [a, b] = [makeNode("a", ports), makeNode("b", ports, { stateVersion: 6 })];
+  const [a, b] = [makeNode("a", ports), makeNode("b", ports, { stateVersion: 7 })];
   await Promise.all([a.links.start(), b.links.start()]);
   await b.watch.until(() => b.watch.of("refused").length >= 2);
-  await a.watch.until(() => a.watch.of("log").some(({ message }) => /b runs Pawl 0\.1\.0, .*0\.7\.0.*Upgrade b/.test(message)));
+  await a.watch.until(() => a.watch.of("log").some(({ message }) => /b runs Pawl 0\.1\.0, .*0\.8\.0.*Upgrade b/.test(message)));
   assert.deepEqual([a.watch.of("up"), b.watch.of("up")], [[], []]);
   await closeAll(a, b);
 });

@@ -274,7 +274,7 @@ test("runs in a backlog keep their order, and get their turn although older ones
 function playFairly(seed: number): number {
   const draw = seeded(seed);
   const random = (below: number): number => Math.floor(draw() * below);
-  const shop = new Shop({ slots: 1 + random(4), jobsMax: 400, fair: true });
+  const shop = new Shop({ slots: 1 + random(4), jobsMax: 400, fair: true, version: 8 });
   // A failure and the upkeep can come between a new job and the entry that was in flight.
   let fairness = new Fairness(shop.machine.state, 3);
   shop.onStart = (slot) => fairness.started(slot);
@@ -295,7 +295,7 @@ function playFairly(seed: number): number {
     if (machine.state.jobs.pool.count < 60 && random(3) === 0) {
       const name = `c${random(6)}`;
       const own = { maxConcurrent: [1, 50, 50][random(3)], rate: random(8) === 0 ? "1/s" : undefined };
-      const policy = { jobType: random(2) === 0 ? "noop" : "http", priority: random(5) === 0 ? "high" : "medium" } as const;
+      const policy = { jobType: random(2) === 0 ? "noop" : "email", priority: random(5) === 0 ? "high" : "medium" } as const;
       const count = 1 + random(name === "c0" ? 30 : 3);
       shop.add(name, count, name === "c5" ? policy : key(name, { ...policy, ...own }), at(appliedMs - random(2) * HOUR));
     } else machine.entry([]);

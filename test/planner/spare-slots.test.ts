@@ -8,13 +8,13 @@ import { limits } from "../../src/limits.ts";
 import { HOUR, SECOND, spec } from "../jobs/machine.ts";
 import { Shop } from "./shop.ts";
 
-/** The hung requests have the same policies as the alerts, and more of them wait. */
-const http = { jobType: "http", overlap: "queue", timeoutMs: 24 * HOUR } as const;
+/** The hung jobs have the same policies as the alerts, and more of them wait. A hung HTTP request would give up its slot. */
+const email = { jobType: "email", overlap: "queue", timeoutMs: 24 * HOUR } as const;
 
 function fullShop(options: ConstructorParameters<typeof Shop>[0] = {}): Shop {
-  const shop = new Shop({ version: 7, slots: 2, ...options });
+  const shop = new Shop({ version: 8, slots: 2, ...options });
   shop.change({ kind: "set", name: settingNames.offer("n"), value: { cpuMilli: 1_000, memoryMib: 0 }, what: "setting" });
-  shop.add("hung", 5, http);
+  shop.add("hung", 5, email);
   wait(shop);
   return shop;
 }
@@ -28,7 +28,7 @@ function wait({ leader }: Shop, ms: number = limits.rereadMs): void {
 function alert(shop: Shop, count: number, policy: Partial<ClassSpec> = {}): string {
   const { machine, starts } = shop;
   const [from, when] = [starts.length, { kind: "alert", on: ["cluster"], match: {}, everyMs: SECOND }] as const;
-  for (let number = 0; number < count; number++) machine.create(`alert.${number}`, spec(when, { ...http, ...policy }), 0);
+  for (let number = 0; number < count; number++) machine.create(`alert.${number}`, spec(when, { ...email, ...policy }), 0);
   machine.one({ kind: "put", key: undefined, name: settingNames.trouble, text: '[{"name":"away","text":"away"}]', from: "" });
   wait(shop, 5 * SECOND);
   return starts.slice(from).join(" ");

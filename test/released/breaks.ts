@@ -16,4 +16,5 @@ export type Break = {
 
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
+  { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=7", now: "max_state_version=8" } },
 ];

@@ -15,9 +15,8 @@ import { assertCompatible } from "./kept.ts";
 import { OldPrograms } from "./old-programs.ts";
 import { check, leadFrom, playUnderLoad, restart, WAIT_MS } from "./rolling.ts";
 import { readData, writeData } from "./stored.ts";
-import { lastRelease as version } from "./versions.ts";
+import { LAST_RELEASE, lastRelease as version } from "./versions.ts";
 
-const { commit } = version;
 const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(version.number) };
 
 async function assertHeld({ client }: Stage): Promise<void> {
@@ -30,7 +29,7 @@ async function assertHeld({ client }: Stage): Promise<void> {
 }
 
 test("three members are upgraded under load, are all killed, and go back to the release without losing anything", async (t) => {
-  const from = builtRelease(commit);
+  const from = builtRelease(LAST_RELEASE);
   let old!: OldPrograms;
   t.after(() => old?.stop());
   // The hold stays in the environment, also for the release.
@@ -57,13 +56,13 @@ test("the release reads every kind of data and backup that this build stores und
     nodes.push(node);
   };
   const written = await writeData(version, root, folder, join(folder, "data.tar.gz"), held);
-  const byRelease = await readData(written, builtRelease(commit), join(folder, "release"), held);
+  const byRelease = await readData(written, builtRelease(LAST_RELEASE), join(folder, "release"), held);
   assertCompatible(version, "data of a held node", byRelease, await readData(written, root, join(folder, "build"), held));
 });
 
 test("an embedded node goes back under a hold, and can't once the hold is gone", (t) => {
   const dataDir = temporaryFolder(t);
-  const released = builtRelease(commit);
+  const released = builtRelease(LAST_RELEASE);
   /** Adds a job, and prints the state version and all jobs. The program doesn't stop its node. */
   function embedded(build: string, id: string, options: object, env: object = {}): string {
     const program = `

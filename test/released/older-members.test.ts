@@ -10,10 +10,10 @@ import { NEWEST_STATE_VERSION, OLDEST_SERVED_STATE_VERSION } from "../../src/bas
 import { gauge, Pawl, root, TOKEN, until, type RealNode } from "../support/processes.ts";
 import { builtRelease } from "./compat/builds.ts";
 import { assertWhole, killAll, launch, olderCluster, startAll, succeed, WAIT_MS } from "./older-cluster.ts";
-import { versions } from "./versions.ts";
+import { LAST_RELEASE, versions } from "./versions.ts";
 
 const buildOf = (version: number): string => builtRelease(versions[version - 1]?.commit ?? assert.fail(`no version ${version}`));
-const older = process.env["PAWL_TEST_SHARE"] === "1" ? [4] : [1, 2, 3, 4, 5, 6];
+const older = process.env["PAWL_TEST_SHARE"] === "1" ? [4] : [1, 2, 3, 4, 5, 6, 7];
 
 function logged(process: Pawl | undefined, message: RegExp): Promise<unknown> {
   return until(`a process logs ${message}`, WAIT_MS, () => message.test(`${process?.stdout}${process?.stderr}`));
@@ -49,7 +49,7 @@ for (const version of older) {
     await assertWhole(cluster, [a, b], OLDEST_SERVED_STATE_VERSION);
 
     launch(c, buildOf(version));
-    await logged(a.process, /c runs Pawl \S+, but the new version works only with 0\.7\.0 or newer\. Upgrade c/);
+    await logged(a.process, /c runs Pawl \S+, but the new version works only with 0\.8\.0 or newer\. Upgrade c/);
     await c.kill("SIGKILL");
     await succeed(a, ["cluster", "remove", "c", "--force"]);
     await assertWhole(cluster, [a, b], NEWEST_STATE_VERSION);
@@ -58,14 +58,14 @@ for (const version of older) {
     if (version === 1) return;
     const worker = new Pawl(["worker", "--join", a.api], { PAWL_TOKEN: TOKEN }, buildOf(version));
     t.after(() => worker.kill("SIGKILL"));
-    await logged(worker, /this worker is older than 0\.7\.0/);
+    await logged(worker, /this worker is older than 0\.8\.0/);
   });
 
   test(`H14b: a member of version ${version} isn't upgraded alone, and a new one replays that version's entries`, async (t) => {
     const cluster = await olderCluster(t, buildOf(version));
     const [a, , c] = cluster.nodes;
     await a.kill("SIGKILL");
-    await assertStepsAside(a, /[bc] runs Pawl \S+, .* Bring every member to 0\.7\.0 first, or stop them all/);
+    await assertStepsAside(a, /[bc] runs Pawl \S+, .* Bring every member to 0\.8\.0 first, or stop them all/);
     await startAll([a], buildOf(version));
 
     await killAll(cluster.nodes);
@@ -99,34 +99,33 @@ for (const version of older) {
   });
 }
 
-for (const held of older.length === 1 ? [6] : [5, 6]) {
-  test(`H14d: a hold at ${held} on 0.7.0 ends only when the operator releases it`, async (t) => {
-    const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(held) };
-    const cluster = await olderCluster(t, buildOf(7), hold);
-    const [a, b, c] = cluster.nodes;
-    await a.kill("SIGTERM");
-    const before = filesOf(a);
-    const refused = launch(a, root, hold);
-    assert.notEqual((await refused.ended).code, 0);
-    assert.match(refused.tail, new RegExp(`remove it or set it to 7, which ends the way back to 0\\.${held}\\.0`));
-    assert.deepEqual(filesOf(a), before);
+test("H14d: a hold at 7 on 0.8.0 ends only when the operator releases it", async (t) => {
+  const release = builtRelease(LAST_RELEASE);
+  const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: "7" };
+  const cluster = await olderCluster(t, release, hold);
+  const [a, b, c] = cluster.nodes;
+  await a.kill("SIGTERM");
+  const before = filesOf(a);
+  const refused = launch(a, root, hold);
+  assert.notEqual((await refused.ended).code, 0);
+  assert.match(refused.tail, /remove it or set it to 8, which ends the way back to 0\.7\.0/);
+  assert.deepEqual(filesOf(a), before);
 
-    // Two upgraded members would be a majority.
-    await b.kill("SIGTERM");
-    await Promise.all([a, b].map((node) => assertStepsAside(node, /Remove PAWL_CLUSTER_MAX_STATE_VERSION on c or set it to 7/)));
-    await startAll([a, b], buildOf(7));
-    await assertWhole(cluster, cluster.nodes, held);
+  // Two upgraded members would be a majority.
+  await b.kill("SIGTERM");
+  await Promise.all([a, b].map((node) => assertStepsAside(node, /Remove PAWL_CLUSTER_MAX_STATE_VERSION on c or set it to 8/)));
+  await startAll([a, b], release);
+  await assertWhole(cluster, cluster.nodes, 7);
 
-    await c.kill("SIGTERM");
-    await startAll([c], buildOf(7), { PAWL_CLUSTER_MAX_STATE_VERSION: "7" });
-    await assertWhole(cluster, [c], OLDEST_SERVED_STATE_VERSION);
-    for (const node of cluster.nodes) {
-      await node.kill("SIGTERM");
-      await startAll([node], root);
-    }
-    await assertWhole(cluster, cluster.nodes, NEWEST_STATE_VERSION);
-  });
-}
+  await c.kill("SIGTERM");
+  await startAll([c], release, { PAWL_CLUSTER_MAX_STATE_VERSION: "8" });
+  await assertWhole(cluster, [c], OLDEST_SERVED_STATE_VERSION);
+  for (const node of cluster.nodes) {
+    await node.kill("SIGTERM");
+    await startAll([node], root);
+  }
+  await assertWhole(cluster, cluster.nodes, NEWEST_STATE_VERSION);
+});
 
 test("data that 0.7.0 had only begun to convert is served whole, and converted to the end", async (t) => {
   const cluster = await olderCluster(t, buildOf(4));

@@ -12,9 +12,9 @@ import { needsPython, python as pythonCommand, pythonEnv } from "../python/pytho
 import { layOut, root, TOKEN, until, type RealNode } from "../support/processes.ts";
 import { builtRelease } from "./compat/builds.ts";
 import { killAll, startAll, WAIT_MS } from "./older-cluster.ts";
-import { lastRelease } from "./versions.ts";
+import { LAST_RELEASE, lastRelease } from "./versions.ts";
 
-const released = builtRelease(lastRelease.commit);
+const released = builtRelease(LAST_RELEASE);
 const hold = { PAWL_CLUSTER_MAX_STATE_VERSION: String(lastRelease.number) };
 const states = ["sleeping", "retrying", "failed"] as const;
 const ids = ["job", "flow"].flatMap((type) => states.map((state) => `default:${type}:${state}`));

@@ -107,7 +107,7 @@ test("H14: while one member is older, what it would not understand is refused at
 });
 
 test("H14c: a majority raises older data before it serves, and the next raise waits for the member that is away", async () => {
-  for (const version of [1, 4, 6]) {
+  for (const version of [1, 4, 7]) {
     const simulation = new Simulation({ seed: 55 + version, nodes: 3, faults: [] });
     // No build takes such a hold. Here it makes the first leader write an old log.
     for (const node of simulation.nodes) node.heldVersion = version;

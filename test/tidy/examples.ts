@@ -140,7 +140,7 @@ export const examples: readonly Example[] = [
   example(versions, 1, { "src/jobs/a.ts": "if (state.version > 3) a();" }),
   example(oldVersions, 3, { "src/planner/a.ts": 'supports(this.state(),\n"steps"); introducedIn.pods; state.version === 1;' }),
   example(oldVersions, 2, { "src/jobs/views/a.ts": 'supports(state, "keep");', "src/net/a.ts": "own.stateVersion >= 7;" }),
-  example(oldVersions, 0, { "src/jobs/apply/a.ts": 'supports(state, "steps");', "src/api/a.ts": "state.version > 7;" }),
+  example(oldVersions, 0, { "src/jobs/apply/a.ts": 'supports(state, "steps");', "src/api/a.ts": "state.version > 8;" }),
   example(versions, 0, { "src/jobs/a.ts": 'if (supports(state, "steps") && state.version > needed) a();' }),
   example(catches, 2, { "src/raft/a.ts": "try { a(); } catch { } try { a(); } catch (error) { /* fine */ }" }),
   example(catches, 2, { "src/raft/a.ts": "a().catch(() => {}); b().catch((error) => {});" }),

@@ -148,7 +148,7 @@ test("each member gets the newest progress of the attempts that still run", () =
   assert.deepEqual(sent(), [report(1, "2"), report(1, "5")]);
 });
 
-test("a worker refuses a member from before 0.7.0", () => {
+test("a worker refuses a member from before 0.8.0", () => {
   const worker = new Attached();
   worker.end.connected();
   worker.receive({ kind: "welcome", clusterId: "c", servers: [] });

@@ -173,7 +173,7 @@ class RequestsTest(unittest.TestCase):
             self.assertEqual(jobs.id_of(count, 1), f"{namespace}:count:1")
 
     def test_an_old_server_is_refused_once_it_refuses_a_request_or_names_the_namespace(self):
-        old, message = (200, {"version": "0.6.0"}), "0.6.0.*upgrade the members first"
+        old, message = (200, {"version": "0.7.0"}), "0.7.0.*upgrade the members first"
         for refusal in (400, {"code": "invalid"}), (404, {"code": "not_found", "detail": "there is no /api/v1/that"}):
             self.assertRaisesRegex(pawl.Rejected, message, self.connect(refusal, old)[0].wake, "j")
         self.assertRaisesRegex(pawl.Rejected, message, self.connect(old, namespace=None)[0].id_of, count, 1)

@@ -28,7 +28,7 @@ import type { Connections } from "../../net/connections.ts";
 import { FORWARDED_FOR } from "../http/proxies.ts";
 import { PREFIX } from "../registry.ts";
 import { BOOT_ID_FORM } from "../../base/bootid.ts";
-import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION, supports } from "../../base/state-versions.ts";
+import { OLDEST_SERVED_RELEASE, OLDEST_SERVED_STATE_VERSION } from "../../base/state-versions.ts";
 import { jsonOrText } from "../../handler/values.ts";
 import { Type, type TProperties } from "typebox";
 import { resultOutcome } from "../../jobs/items.ts";
@@ -244,7 +244,7 @@ export class WorkerSockets {
       conn.worker = hello.node;
       for (const { sequence, token } of hello.held) conn.attempts.set(sequence, { token, sinks: new Map() });
       const offer = { ...hello.offer, ...parseOffer(conn.offer), bootId: conn.bootId, steps: true, largeValues: true } as const;
-      const newer = { shellUser: conn.shellUser, freesSlots: supports(conn.stateVersion, "freedSlots") || undefined };
+      const newer = { shellUser: conn.shellUser, freesSlots: true } as const;
       return this.tell({ kind: "hello", connection, hello: { ...hello, offer: { ...offer, ...newer } } });
     }
     if (!conn.isAttached) throw new PawlError("invalid", "the worker must identify itself first");

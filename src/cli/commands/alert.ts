@@ -129,8 +129,7 @@ async function submit(name: string | undefined, options: AddOptions, context: Co
     set: (secret, value) => client.secrets.set(secret, value, place),
     remove: (secret) => client.secrets.remove(secret, place),
   };
-  const stateVersion = form.job_type === "http" ? (await client.cluster.status()).state_version : undefined;
-  const naming = { alert: name ?? `alert-${channel}`, random: context.io.system.random(), stateVersion };
+  const naming = { alert: name ?? `alert-${channel}`, random: context.io.system.random() };
   const done = await withAddressHidden(form, naming, secrets, (hidden) =>
     withAlertName(name, channel, (id) => client.jobs.submit({ job_id: id, ...hidden, ...job } as NewJob)),
   );

@@ -18,7 +18,7 @@ export function addStepFlags(command: Command): Command {
     .option("--resume", "continue the failed run, with its keys and stored steps; usually the default")
     .option("--fresh", "start over, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
-    .option("--large-values", "does nothing, unless the state version is held at 7")
+    .option("--large-values", "does nothing")
     .option("--force", "redrive jobs although their work may have been undone");
 }
 

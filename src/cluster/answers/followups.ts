@@ -36,7 +36,6 @@ import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
 import { isStepTooLarge } from "../../definition/large-values.ts";
 import { effectsOfRun, hasOnCancel, onFailureOf } from "../../jobs/families/cancel-effects.ts";
-import { supports } from "../../base/state-versions.ts";
 import { heldIn } from "../../jobs/families/holds.ts";
 import { familyOf } from "../../jobs/families/relatives.ts";
 import { NAMED_MAX } from "../../jobs/families/resumes.ts";
@@ -120,8 +119,7 @@ export class FollowUps {
     const last = after === undefined ? undefined : timePositionIn(after);
     if ((await this.count(placesOf(filter), read.caller)) === 0) return { items: [] };
     const placeAt = (position: string): string => JSON.stringify([sign, position, filter]);
-    const isAhead = after !== undefined && supports(this.state, "lettersAhead");
-    const source = isAhead ? this.ahead.take(aheadId, placeAt(after), limit) : { size: limit };
+    const source = after !== undefined ? this.ahead.take(aheadId, placeAt(after), limit) : { size: limit };
     const whole = this.slices.begin(Number.POSITIVE_INFINITY, read.caller);
     const scanned = source.positions === undefined ? await this.firstByTime(whole, filter, sign, source.size, last) : undefined;
     const positions = source.positions ?? scanned?.items ?? [];
@@ -269,12 +267,12 @@ export class FollowUps {
   private advice(jobId: string, row: DeadLetterRow): Partial<DeadLetterView> {
     const { state } = this;
     if (findDeadLetter(state, jobId)?.sequence !== row.sequence) return {};
-    const { reason, needsForce, finalFailure, lost = [], cancelled = [] } = judgeRedrive(state, jobId, row);
+    const { reason, finalFailure, lost = [], cancelled = [] } = judgeRedrive(state, jobId, row);
     const family = familyOf(state, row.sequence);
     const held = family === undefined ? [] : heldIn(state, family, NAMED_MAX).map((job) => definitionOf(state, job).jobId);
     return {
       ...(held.length > 0 && { heldDescendants: held }),
-      forceReason: needsForce || supports(state, "continuedRuns") ? reason : undefined,
+      forceReason: reason,
       undoneReason: reason,
       finalFailure,
       lostChildren: lost.length + cancelled.length > 0 ? [...lost, ...cancelled] : undefined,

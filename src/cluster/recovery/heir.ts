@@ -8,7 +8,6 @@
 import { ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import type { Ranges } from "../../base/ranges.ts";
-import { supports } from "../../base/state-versions.ts";
 import { TOKEN_FLOOR_END, tokenFloorAt } from "../../base/token.ts";
 import { beginEntry, encodeCommand } from "../../jobs/command.ts";
 import type { Command, RestoredCommand } from "../../jobs/command.ts";
@@ -45,7 +44,7 @@ export type Heir = {
 export type DiskUse = { readonly disk: Disk; readonly soon: Soon; readonly capacity: Capacity };
 
 /** What the new cluster begins with. */
-type Inheritance = Pick<RestoredCommand, "reason" | "isWhole"> & { readonly state: Pick<State, "clusterId" | "settings" | "version"> };
+type Inheritance = Pick<RestoredCommand, "reason" | "isWhole"> & { readonly state: Pick<State, "clusterId" | "settings"> };
 
 /** Two entries, at `index` and the next one, after which the cluster is another one and this node its only voter. */
 export function beginning(heir: Heir, { state, reason, isWhole = false }: Inheritance, index: number, term: number): Entry[] {
@@ -59,8 +58,7 @@ export function beginning(heir: Heir, { state, reason, isWhole = false }: Inheri
   beginEntry(out, { clockMs: atMs, elapsedMs: 0 });
   // First, because the restore itself may finish jobs.
   if (heir.lostBodies?.length) out.raw(encodeCommand({ kind: "giveUpBodies", key: undefined, ranges: heir.lostBodies }));
-  const whole = isWhole && supports(state, "wholeRecoveries") && { isWhole };
-  out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor, ...whole }));
+  out.raw(encodeCommand({ kind: "restored", reason, clusterId, atMs, catchUp, tokenFloor, isWhole }));
   // The leader raises it further: a service's hold isn't in this command's environment.
   out.raw(encodeCommand(RAISE_TO_SERVED));
   const predecessors = [...predecessorsOf(state), { clusterId: state.clusterId, untilMs: atMs, reason }];

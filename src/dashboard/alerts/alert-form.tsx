@@ -5,7 +5,7 @@ import { CreateForm, type CreateProps } from "../access/user-token-forms.tsx";
 import { option } from "../ui/filter.tsx";
 import { alertWarnings, withAddressHidden, withAlertName, type AlertForm, type SecretStore } from "../../protocol/alert-channels.ts";
 import { DEFAULT_ALERT, alertChannels, alertCommand, alertDefinition, type AlertKind, type NewAlert as Typed } from "./channels.ts";
-import { change, fetchApi } from "../app/api.ts";
+import { change } from "../app/api.ts";
 import { disabledReason, type Notice } from "../actions/run-action.ts";
 import { EVENTS, describeMatch } from "./describe.ts";
 import { isObject } from "../../base/values.ts";
@@ -26,10 +26,9 @@ export function AddAlertForm(props: CreateProps) {
   const { asks, hint } = alertChannels[typed.kind];
   const name = typed.id.trim() || undefined;
   const add = async (): Promise<Notice> => {
-    const { state_version: stateVersion } = (await fetchApi<{ state_version?: number }>("/cluster")).body;
     const submit = (form: AlertForm): Promise<{ job_id: string }> =>
       withAlertName(name, typed.kind, (id) => change("Creating the alert", "POST", "/jobs", { ...form, job_id: id }));
-    const naming = { alert: name ?? `alert-${typed.kind}`, random: Math.random(), stateVersion };
+    const naming = { alert: name ?? `alert-${typed.kind}`, random: Math.random() };
     const { job_id: id } = await withAddressHidden(alertDefinition(typed), naming, secrets, submit);
     return { text: `${id} was created. Click Test to check that its messages arrive.` };
   };

@@ -2,7 +2,6 @@
 // non-admin writes, and such members don't run it (jobs/apply/admission.ts).
 
 import { PawlError } from "../../base/errors.ts";
-import { supports } from "../../base/state-versions.ts";
 import { patched, type ClassSpec, type JobPatch, type JobSpec } from "../../definition/spec.ts";
 import { acceptsJob, matchesTags } from "../../jobs/apply/admission.ts";
 import { findJob } from "../../jobs/apply/applychanges.ts";
@@ -10,7 +9,6 @@ import { mapSpecs, type UpdateChange } from "../../jobs/changed-specs.ts";
 import { specOf } from "../../jobs/definition.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
-import type { NodeRow } from "../../jobs/tables/nodes.ts";
 import { knownTypes } from "../../jobs/tables/settings.ts";
 import type { Plannable } from "../changes.ts";
 import { isOtherInputs } from "./inputs.ts";
@@ -26,9 +24,8 @@ export function withCommandsMarked(state: State, change: Plannable): Plannable {
   const isAdmin = (): boolean => number === 0 || state.principals.rightsOf(number)?.mayGrant("admin@*") === true;
   const needsMark = (shared: ClassSpec): boolean => {
     if (shared.jobType !== "shell" || isAdmin()) return false;
-    const canMark = supports(state, "untrustedCommands");
-    (canMark ? checkRunnable : checkAllIsolated)(state, { ...shared, isUntrusted: false }, principal);
-    return canMark;
+    checkRunnable(state, { ...shared, isUntrusted: false }, principal);
+    return true;
   };
   const created = (spec: JobSpec): JobSpec => (needsMark(spec.class) ? { ...spec, class: { ...spec.class, isUntrusted: true } } : spec);
   const updated = (update: UpdateChange): UpdateChange => {
@@ -49,16 +46,6 @@ function checkRunnable({ nodes, settings }: State, shared: ClassSpec, principal:
   const able = nodes.rows.filter((node) => !nodes.gone.has(node.number) && acceptsJob(node, shared) && matchesTags(node, shared.placement));
   if (able.length === 0 || able.some(({ offer }) => offer?.sharesUser !== true)) return;
   if (nodes.gone.size > 0 && knownTypes(settings).includes("shell")) return;
-  throw refusal(principal, able, "run the command on a worker");
-}
-
-/** Without a mark, nothing would keep the command from such a member, now or after a change of its placement. */
-function checkAllIsolated({ nodes }: State, shared: ClassSpec, principal: string): void {
-  const sharing = nodes.rows.filter((node) => node.offer?.sharesUser === true && acceptsJob(node, shared));
-  if (sharing.length > 0) throw refusal(principal, sharing, "finish the upgrade, and run the command on a worker");
-}
-
-function refusal(principal: string, members: readonly NodeRow[], otherWay: string): PawlError {
-  const why = `commands run as Pawl's own user on ${members.map(({ id }) => id).join(", ")}, where they can read the admin token`;
-  return new PawlError("forbidden", `${principal} lacks admin@*, and ${why}; set shell.user there, or ${otherWay}`);
+  const why = `commands run as Pawl's own user on ${able.map(({ id }) => id).join(", ")}, where they can read the admin token`;
+  throw new PawlError("forbidden", `${principal} lacks admin@*, and ${why}; set shell.user there, or run the command on a worker`);
 }

@@ -39,7 +39,7 @@ const edits: Readonly<Record<string, readonly (readonly [was: string, now: strin
     ["matchesOutput(command", "hasLines(command"],
   ],
   "process/proxies.test.ts": [
-    ['await t.test("a dropped upgrade is named"', 'void ("a dropped upgrade is named"'],
+    ['await t.test("a dropped upgrade is named', 'void ("a dropped upgrade is named'],
     [
       `assert.equal(text.trim().split("\\n").at(-1), '{"done":true,"cursor":"2000","submitted":2000,"refused":0}')`,
       `assert.match(text, /"submitted":2000\\b/)`,

@@ -9,16 +9,18 @@ export type Program = Tests & { readonly name: string; readonly page?: string; r
 /** The pages that have shell sessions or JSON jobs. */
 export const pages = [
   "README", "access", "alerts", "apply", "audit", "backup", "capacity", "certificates", "chains", "changing-jobs", "cli", "cluster",
-  "commands", "company-login", "containers", "dead-letters", "deploy", "dev", "edge", "finished-jobs", "first-job", "http", "http-workers",
-  "import", "install", "leaks", "members", "monitoring", "other-schedulers", "outages", "outbox", "output", "placement", "python",
-  "replace-cron", "retries", "running", "scaling", "schedules", "secrets", "sharing", "steps", "three-machines", "troubleshooting",
-  "upgrades", "web-application", "why", "workers",
+  "commands", "company-login", "containers", "dead-letters", "deploy", "dev", "django", "finished-jobs", "first-job", "http",
+  "http-workers", "import", "install", "leaks", "members", "monitoring", "other-schedulers", "outages", "outbox", "output", "placement",
+  "python", "reminders", "replace-cron", "retries", "running", "scaling", "schedules", "secrets", "sharing", "steps", "three-machines",
+  "troubleshooting", "upgrades", "web-application", "why", "workers",
 ];
 
 const current: readonly Program[] = [
   ...pages.map((page) => ({ name: `${page}.md`, file: "docs/typed", title: `${page}.md`, page })),
+  { name: "agenda", file: "example/agenda" },
   { name: "client", file: "docs/examples", title: "the client example" },
   { name: "clusters", file: "process/several-clusters", title: "the README works" },
+  { name: "django", file: "python/django", title: "of the Django page" },
   { name: "embedding", file: "process/embed", title: "the example greets" },
   { name: "gateway", file: "example/bundlers", title: "the example gateway" },
   { name: "go-and-java", file: "docs/languages", title: "queues its job" },
@@ -32,7 +34,7 @@ const current: readonly Program[] = [
 ];
 
 /** Only in these does a library talk to a server. Any other would run no code of the release, or none of this build. */
-const overNetwork = ["outbox.md", "python.md", "client", "clusters", "proxies", "python", "shop"];
+const overNetwork = ["outbox.md", "python.md", "client", "clusters", "django", "proxies", "python", "shop"];
 
 export const programs: readonly Program[] = [
   ...current,

@@ -12,7 +12,8 @@ const TESTS = ["docs", "example", "process", "python", "support", "testing"].map
 /** The modules of src/ that the tests use as tools, which stay the release's. */
 // oxfmt-ignore
 const TOOLS = [
-  "base/errors", "cli/dev/ports", "client/index", "net/certificates", "offline", "storage/backups/s3-client", "system", "workernode",
+  "base/duration", "base/errors", "base/fallbacks", "cli/dev/ports", "client/index", "library/node/http", "net/certificates", "offline",
+  "storage/backups/s3-client", "system", "testing/clock", "workernode",
 ];
 
 function applyEdit(stage: string, { file, was, now }: Edit): void {
@@ -31,7 +32,7 @@ export function layOutStage(stage: string, release: string, libraries: string): 
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, `export * from ${JSON.stringify(join(build, "dist", `${module}.js`))};`);
   };
-  copy(release, ...TESTS, "bench/ports.ts", "docs", "README.md", "clients/node");
+  copy(release, ...TESTS, "bench/ports.ts", "test/chaos/fakeclock.ts", "docs", "README.md", "clients/node");
   copy(libraries, "dist", "package.json", "bin/package.json", "bin/process.json", "clients/python");
   link(libraries, "node_modules");
   symlinkSync(join(release, "node_modules"), join(stage, "test/node_modules"));

@@ -85,10 +85,10 @@ def may_be_too_new(error: PawlError) -> bool:
 
 
 def old_server_refusal(version: object) -> Rejected | None:
-    """The refusal of a server that is older than 0.7.0, given the `version` that it reports."""
-    if not isinstance(version, str) or not re.match(r"0\.[0-6]\.", version):
+    """The refusal of a server that is older than 0.8.0, given the `version` that it reports."""
+    if not isinstance(version, str) or not re.match(r"0\.[0-7]\.", version):
         return None
-    return Rejected("upgrade_pending", f"the server runs Pawl {version}, but 0.7.0 or later is needed; upgrade the members first")
+    return Rejected("upgrade_pending", f"the server runs Pawl {version}, but 0.8.0 or later is needed; upgrade the members first")
 
 
 def failure_of(status: int, body: bytes, is_change: bool, headers: Message | None = None) -> PawlError:
