@@ -3,6 +3,7 @@
 
 import { uptime } from "node:os";
 import { PerformanceObserver, performance } from "node:perf_hooks";
+import { bindContext } from "./base/async-context.ts";
 import { withSleep } from "./base/awake.ts";
 import { untilMoment } from "./base/ticks.ts";
 import { FairQueue } from "./base/fairqueue.ts";
@@ -49,7 +50,7 @@ export const realSystem: System = {
     const handle = setTimeout(run, Math.min(Math.max(0, Math.ceil(waitMs)), TIMER_MAX_MS));
     return { cancel: () => clearTimeout(handle), unref: () => void handle.unref() };
   },
-  soon: (run) => soon.add(run),
+  soon: (run) => soon.add(bindContext(run)),
   restedMs: () => performance.eventLoopUtilization().idle,
 };
 

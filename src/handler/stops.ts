@@ -2,6 +2,7 @@
 // then returns has completed, unless the stop could have cut it short.
 
 import { getEventListeners } from "node:events";
+import { bindContext } from "../base/async-context.ts";
 import type { SignalSource } from "./context.ts";
 
 export function stopReason(why: string, isTimeout: boolean): Error {
@@ -24,8 +25,10 @@ export class HandlerStop implements SignalSource {
   get signal(): AbortSignal {
     if (this.own !== undefined) return this.own;
     const [{ signal }, controller] = [this.host, new AbortController()];
-    if (signal.aborted) this.abort(controller);
-    else signal.addEventListener("abort", () => this.abort(controller), { once: true });
+    // Listeners run in the context of whoever aborts, which would be the worker's or another job's.
+    const abort = bindContext(() => this.abort(controller));
+    if (signal.aborted) abort();
+    else signal.addEventListener("abort", abort, { once: true });
     return (this.own = controller.signal);
   }
 

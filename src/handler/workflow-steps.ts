@@ -4,6 +4,7 @@
 // - A cancellation or a broken rule throws nothing. The handler's calls just never return, so no `catch` can swallow it.
 // - The attempt ends once no step is in flight, and the handler has ended or awaits an open wait.
 
+import { bindContext, captureContext, type InContext } from "../base/async-context.ts";
 import { stepLabel, type StoredStep } from "../definition/steps.ts";
 import { waitLabel, type CallOutcome, type SignalOutcome, type StoppedCall, type WaitRequest } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
@@ -27,6 +28,8 @@ export type ChildRequest = {
   readonly errorOf: (outcome: CallOutcome) => Error;
 };
 type StepFunction = (step: WorkflowStepContext) => unknown;
+/** Each try begins in the async context of the call, although another call or a timer may be what lets it begin. */
+type StepCall = { readonly name: string; readonly run: StepFunction; readonly policy: StepPolicy; readonly inCaller: InContext };
 
 export class WorkflowSteps extends WorkflowLink {
   /** The handler of a declared workflow has thrown, and the cluster can't make its retry safe. */
@@ -64,13 +67,14 @@ export class WorkflowSteps extends WorkflowLink {
   }
 
   step(name: string, run: StepFunction, options?: WorkflowStepOptions, more: readonly unknown[] = []): Promise<unknown> {
+    const inCaller = captureContext();
     return this.ask("step", name, (label) => {
       this.needFunction(name, run);
       const policy = this.orGiveUp(label, () => {
         if (more.some((each) => each !== undefined)) throw new TypeError("put all options into the third argument");
         return policyOf(this.job, options);
       });
-      this.nextTry(name, run, policy);
+      this.nextTry({ name, run, policy, inCaller });
     });
   }
 
@@ -94,9 +98,10 @@ export class WorkflowSteps extends WorkflowLink {
   }
 
   call(name: string, { wantsResult, deadline, describe, errorOf }: ChildRequest): Promise<unknown> {
+    const child = bindContext(describe);
     const begin = (label: string): void => {
       const when = deadline === undefined ? {} : this.orGiveUp(label, () => wakeOf(deadline, "deadline"));
-      this.open({ kind: "call", name, ...when }, () => describe().catch((error: unknown) => this.giveUp(`${label}: ${thrownText(error)}`)));
+      this.open({ kind: "call", name, ...when }, () => child().catch((error: unknown) => this.giveUp(`${label}: ${thrownText(error)}`)));
     };
     return this.ask("call", name, begin, (stored) => {
       const outcome = this.read(stored) as CallOutcome;
@@ -226,9 +231,10 @@ export class WorkflowSteps extends WorkflowLink {
     });
   }
 
-  private nextTry(name: string, run: StepFunction, policy: StepPolicy, minMs = 0): void {
+  private nextTry(call: StepCall, minMs = 0): void {
+    const { name, inCaller } = call;
     const begin = (): void => {
-      if (!this.isStopped && !this.isAbandoned(name)) this.background(() => this.tryOnce(name, run, policy));
+      if (!this.isStopped && !this.isAbandoned(name)) inCaller(() => this.background(() => this.tryOnce(call)));
     };
     const leftMs = Math.max(minMs, (this.waits.get(stepLabel("step", name))?.dueAtMs ?? 0) - this.nowMs);
     if (leftMs <= 0 || !this.waits.has(stepLabel("step", name))) return begin();
@@ -246,7 +252,8 @@ export class WorkflowSteps extends WorkflowLink {
     return this.ending !== undefined && this.waits.has(label) && ("error" in this.ending || this.awaited.has(label));
   }
 
-  private async tryOnce(name: string, run: StepFunction, policy: StepPolicy): Promise<void> {
+  private async tryOnce(call: StepCall): Promise<void> {
+    const { name, run, policy } = call;
     if (this.host.atStart?.mustAsk === true) await this.hasRoom();
     this.isHandedBack ||= this.plain === undefined && this.host.isLeaving();
     const label = stepLabel("step", name);
@@ -280,7 +287,7 @@ export class WorkflowSteps extends WorkflowLink {
     if (this.plain !== undefined) return void this.plain.errors.set(label, ending.error);
     const value = mask(text).slice(0, limits.errorTextMaxBytes).toWellFormed().replaceAll("\0", "");
     await this.sync({ name, kind: "retry", value, durationMs: own.durationMs, forMs, tries, isUnknown });
-    this.nextTry(name, run, policy, tries + 1 >= retry.maxAttempts ? limits.lastTryDelayMinMs : 0);
+    this.nextTry(call, tries + 1 >= retry.maxAttempts ? limits.lastTryDelayMinMs : 0);
   }
 
   private noteAwaited(label: string): void {

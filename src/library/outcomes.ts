@@ -59,7 +59,7 @@ export function waitForResult(source: OutcomeSource, job: JobReference, options:
       const within = typeof timeout === "number" ? `${timeout} ms` : timeout;
       fail(new PawlError("timeout", `got no result for ${job.id} within ${within}; the job isn't cancelled`, { outcome: "unknown" }));
     };
-    const report = async (progress: unknown): Promise<unknown> => onProgress?.(progress);
+    const report = onProgress && inThisContext(onProgress, fail);
     const update = (outcome: WireOutcome): void => {
       if (!source.waiters.has(waiter)) return;
       if (outcome.done) {
@@ -67,13 +67,32 @@ export function waitForResult(source: OutcomeSource, job: JobReference, options:
         return failure === undefined ? end(resolve, outcome.result) : fail(failure);
       }
       if (onProgress !== undefined) waiter.seen = outcome.seen ?? waiter.seen;
-      if (outcome.progress !== undefined) report(outcome.progress).catch(fail);
+      if (outcome.progress !== undefined) report?.(outcome.progress);
     };
     const waiter: PendingResult = { ...job, seen: onProgress && "0", update, fail };
     const timer = timeout === undefined ? undefined : source.system.after(durationMsOf(timeout, "timeout"), expire);
     signal?.addEventListener("abort", abort);
     source.add(waiter);
   });
+}
+
+/**
+ * Many `result()` calls share a poll, but each `onProgress` must see its own caller's AsyncLocalStorage. Promises carry that on every
+ * platform, with or without `node:async_hooks`.
+ */
+function inThisContext(onProgress: (progress: unknown) => unknown, fail: (error: unknown) => void): (progress: unknown) => void {
+  const waiting: unknown[] = [];
+  let wake: () => void;
+  const listen = (): void =>
+    void new Promise<void>((resolve) => (wake = resolve)).then(() => {
+      listen();
+      for (const progress of waiting.splice(0)) Promise.try(onProgress, progress).catch(fail);
+    });
+  listen();
+  return (progress) => {
+    waiting.push(progress);
+    wake();
+  };
 }
 
 function failureOf(id: string, { status, error, execution_id, result_omitted: omitted }: WireOutcome): Error | undefined {

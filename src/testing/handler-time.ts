@@ -1,6 +1,7 @@
 // Connects the handlers of `testPawl` to its clock. Time stands still while a handler runs, unless the handler is waiting for it.
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { InContext } from "../base/async-context.ts";
 import type { RunOutcome, StepHost } from "../handler/host.ts";
 import { stopReason } from "../handler/stops.ts";
 import { realSystem, type System, type Timer } from "../system.ts";
@@ -13,6 +14,19 @@ export type Supervisor = (context: RunContext, wait: (time: Promise<void>) => Pr
 
 /** Tells the clock that the current handler waits for it. */
 export const currentWait = new AsyncLocalStorage<(time: Promise<void>) => Promise<void>>();
+
+/** Makes the handlers begin in their worker's context instead of that of whoever moves the clock. They can still wait for the clock. */
+export function boundHandlers<Context, Result>(
+  handlers: Readonly<Record<string, (context: Context) => Result>>,
+  inWorker: InContext,
+): Record<string, (context: Context) => Result> {
+  const bind = (handler: (context: Context) => Result) => (context: Context) => {
+    const wait = currentWait.getStore() as ClockWait;
+    return inWorker(() => currentWait.run(wait, handler, context));
+  };
+  // What isn't a function is refused later, by name.
+  return Object.fromEntries(Object.entries(handlers).map(([type, each]) => [type, typeof each === "function" ? bind(each) : each]));
+}
 
 /** In a handler, lets the clock move until the returned function is called. Elsewhere, returns undefined. */
 export function releaseClock(clock: System): (() => void) | undefined {

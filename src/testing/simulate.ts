@@ -1,6 +1,7 @@
 // Runs a simulation: sets up the cluster, advances time, and collects the results.
 
 import { superseding } from "../api/access/later-copies.ts";
+import { captureContext } from "../base/async-context.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant, parseDuration } from "../base/time.ts";
 import { alertRoutes } from "../api/routes/alerts.ts";
@@ -45,7 +46,7 @@ import type { MemberIo, SimulatedMachine } from "./member.ts";
 import { collectResults, type SimulatedRun } from "./run.ts";
 import { invalidOption, Script, spanOf, type Failure, type Lasting, type TimeSpan } from "./script.ts";
 import { standIns, UserCodeRunner, type SimulatedHandler, type StandInParts } from "./standins.ts";
-import type { Supervisor } from "./handler-time.ts";
+import { boundHandlers, type Supervisor } from "./handler-time.ts";
 import { Readable } from "node:stream";
 import type { TSchema } from "typebox";
 import { admin } from "../api/access/authentication.ts";
@@ -163,7 +164,7 @@ export class Simulation {
     const parts = { remote, supervisor, script: this.script, userCode: this.userCode };
     this.executorsWith = (own) => (node, system) =>
       standIns({ ...parts, system, handlers: own, begun: ({ jobId }) => this.begun(node, jobId) });
-    const executorsOf = this.executorsWith(handlers);
+    const executorsOf = this.executorsWith(boundHandlers(handlers, captureContext()));
     const executors = executorsOf("", this.clock);
     const machines = machinesOf(options.nodes);
     const jobsMax = Math.min(testingLimits.simulatedJobsMax, options.jobs.length + jobsMore);

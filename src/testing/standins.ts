@@ -95,9 +95,11 @@ function callHandler(
       signal.throwIfAborted();
     };
     const run = (given: HandlerContext): unknown => {
+      const { sleep: durableSleep } = given;
       const sleep = (...args: [string] | Parameters<HandlerContext["sleep"]>): Promise<void> =>
-        args.length === 1 ? pass(args[0], given.signal) : given.sleep(...args);
-      return handler({ ...given, sleep });
+        args.length === 1 ? pass(args[0], given.signal) : durableSleep(...args);
+      // A copy would read the lazy signal, outside the handler's async context.
+      return handler(Object.assign(given, { sleep }));
     };
     const work: AttemptWork = (own) => pluginExecutor({ type, run }).run(own);
     return supervisor(context, wait, work);

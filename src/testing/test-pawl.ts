@@ -187,14 +187,15 @@ export class Stepper implements OutcomeSource {
 
   /** Passes a handler's progress directly to pending `result()` calls. Polling would miss it, as a handler takes no simulated time. */
   private runHandler(handler: HostHandler | undefined, host: HostContext): unknown {
+    const { progress: report, sleep } = host;
     const progress = (value: unknown): void => {
-      host.progress(value);
+      report(value);
       const outcome = { done: false, status: "running", progress: JSON.parse(JSON.stringify(value)) as unknown };
       for (const waiter of this.waiters) if (waiter.id === host.jobId) waiter.update(outcome);
     };
     // Always call `sleep` with two arguments. The simulator also accepts `sleep(duration)`, which would pass a test but fail in production.
-    const { sleep } = host;
-    return handler?.({ ...host, progress, sleep: (name, until) => sleep(name, until) });
+    const durableSleep: HostContext["sleep"] = (name, until) => sleep(name, until);
+    return handler?.(Object.assign(host, { progress, sleep: durableSleep }));
   }
 
   step(target: (nowMs: number) => number): Promise<void> {

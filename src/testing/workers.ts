@@ -3,6 +3,7 @@
 
 import { once } from "node:events";
 import { admin } from "../api/access/authentication.ts";
+import { captureContext, type InContext } from "../base/async-context.ts";
 import type { TakeBody } from "../api/workers/take-schemas.ts";
 import { callFrom } from "../api/workers/take-wire.ts";
 import type { HostHandler } from "../library/handlers.ts";
@@ -11,6 +12,7 @@ import type { JobDefinition, WorkOptions } from "../library/types.ts";
 import type { CallingWorker } from "../worker/remote/calls.ts";
 import { abilityType, hookNames, splitAbilityType } from "../base/abilities.ts";
 import { invalid } from "../library/errors.ts";
+import { boundHandlers } from "./handler-time.ts";
 
 type Handlers = Record<string, HostHandler>;
 type Leave = () => Promise<void>;
@@ -26,6 +28,7 @@ export class TestWorkers {
   private readonly io: TestWorkersIo;
   /** The definitions for the default worker, which are those that no call has named. */
   private unclaimed: readonly JobDefinition[];
+  private readonly inDefaultWorker = captureContext();
   private stopDefault: Leave | undefined;
   private count = 0;
   private readonly closed = Promise.withResolvers<void>();
@@ -37,11 +40,11 @@ export class TestWorkers {
 
   /** Call this only when jobs are about to run. An earlier worker would be given jobs that a later `work` is meant to run. */
   startDefault(): void {
-    if (this.unclaimed.length > 0) this.stopDefault ??= this.start(this.unclaimed, {});
+    if (this.unclaimed.length > 0) this.stopDefault ??= this.start(this.unclaimed, {}, this.inDefaultWorker);
   }
 
   async work(jobs: readonly JobDefinition[], options: WorkOptions, stop: AbortSignal): Promise<void> {
-    const leave = this.start(jobs, options);
+    const leave = this.start(jobs, options, captureContext());
     const rest = this.unclaimed.filter(({ type }) => !jobs.some((job) => job.type === type));
     if (rest.length < this.unclaimed.length) {
       void this.stopDefault?.();
@@ -57,9 +60,10 @@ export class TestWorkers {
     this.closed.resolve();
   }
 
-  private start(jobs: readonly JobDefinition[], options: WorkOptions): Leave | undefined {
+  private start(jobs: readonly JobDefinition[], options: WorkOptions, inWorker: InContext): Leave | undefined {
     const { io } = this;
-    const { handlers, description, graceMs } = io.settingsOf(jobs, options);
+    const { description, graceMs, ...settings } = io.settingsOf(jobs, options);
+    const handlers = boundHandlers(settings.handlers, inWorker);
     const body = description as TakeBody;
     const hosted = jobs.filter(({ type }) => Object.hasOwn(io.onNodes, type));
     if (hosted.length > 0) this.replaceOnNodes(hosted, handlers);

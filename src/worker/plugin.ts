@@ -1,12 +1,14 @@
 // Owns: executors that users write: modules named in the configuration, and handlers of a process that embeds Pawl. They run on the
 // face's thread, never on the core's; what they throw fails their attempt only.
 // (U1) What user code gets is a plain object of its own; what it returns is kept only where its job says so (handler/run.ts).
+// User code begins in the async context in which its executor was made, which is that of `createNode` or `createWorker`.
 
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { forgetMeasuredJson } from "../definition/stored.ts";
 import type { Briefing, FailedRun, Late } from "./alerts/context.ts";
 import type { Executor, RunContext } from "./executor.ts";
+import { captureContext } from "../base/async-context.ts";
 import { PawlError, messageOf } from "../base/errors.ts";
 import { packed } from "../base/packed.ts";
 import type { StoredNewsEvent, Undelivered } from "../jobs/about.ts";
@@ -73,6 +75,7 @@ export function handlerExecutor(type: string, run: Handler): Executor {
 }
 
 export function pluginExecutor(plugin: Plugin): Executor {
+  const inWorker = captureContext();
   const validate = (payload: unknown): void => {
     if (plugin.validate !== undefined) forgetMeasuredJson();
     try {
@@ -83,9 +86,9 @@ export function pluginExecutor(plugin: Plugin): Executor {
   };
   return {
     type: plugin.type,
-    validate,
+    validate: (payload) => inWorker(() => validate(payload)),
     isHandler: true,
-    run: (context) => runHandler(context, { signal: context.signal }, (given) => {
+    run: (context) => inWorker(() => runHandler(context, { signal: context.signal }, (given) => {
       const { namespace = "default", news, executionId } = context;
       const payload = payloadWith(context.payload, context.inputs);
       try {
@@ -98,7 +101,7 @@ export function pluginExecutor(plugin: Plugin): Executor {
       if (news === undefined) return plugin.run(own);
       const template = new Template(wordsOf(news, executionId));
       return plugin.run({ ...own, payload: template.fill(payload), news: handlerNews(news, template.words) });
-    }, adviceIn(context)),
+    }, adviceIn(context))),
   };
 }
 
