@@ -26,6 +26,8 @@ await test("the Python worker handles lost calls, refusals, timeouts and stops",
 
 await test("Python steps store what they should, in threads and tasks", options, () => runUnittest("test_steps.py"));
 
+await test("nothing passes from one Python job to the next, or into the log", options, () => runUnittest("test_contexts.py"));
+
 await test("the Python package has no import circle", options, () => runUnittest("test_imports.py"));
 
 await test("the Python library fits threads, frameworks and builds", options, () => runUnittest("test_applications.py"));

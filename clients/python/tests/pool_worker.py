@@ -1,7 +1,9 @@
 """The worker of test_pool.py. Its arguments are the job type, which is also its name, and a folder in which handlers leave their pids."""
 
 import asyncio
+import contextvars
 import ctypes
+import logging
 import os
 import signal
 import subprocess
@@ -14,8 +16,12 @@ import pawl
 from pawl import _pool, _pool_child
 from support import until
 
+logging.basicConfig(level=logging.INFO)
 JOB_TYPE, FOLDER = sys.argv[1], Path(sys.argv[2])
 _pool.KILL_AFTER_SECONDS = _pool_child.KILL_AFTER_SECONDS = float(os.environ.get("KILL_AFTER", 0.2))
+_pool.GROWTH_MIN_BYTES = 0
+tenant, kept = contextvars.ContextVar("tenant"), []
+tenant.set("worker")
 
 
 def note(attempt, *pids):
@@ -64,6 +70,22 @@ def describes(attempt):
     return {"pid": os.getpid(), "is_main": threading.current_thread() is threading.main_thread()}
 
 
+def changes_its_tenant(attempt):
+    return [tenant.get(), bool(tenant.set("ann"))]
+
+
+def leaks(attempt):
+    """Keeps 60% of the size that the process had before its first attempt, and leaves a thread with something to send."""
+    kept.append(b"x" * (len(kept[0]) if kept else int(0.6 * _pool_child._resident_bytes())))
+    threading.Thread(target=lambda: until((FOLDER / "go").exists) and (FOLDER / attempt.job_id).touch()).start()
+    return os.getpid()
+
+
+def loads_a_model(attempt):
+    kept.append(b"x" * (2 * _pool_child._resident_bytes()))
+    return os.getpid()
+
+
 def exits(attempt):
     os._exit(3)
 
@@ -87,4 +109,5 @@ async def on_loop(attempt):
 worker = pawl.Worker(name=JOB_TYPE, concurrency=3, processes=True)
 worker.handler(JOB_TYPE)(lambda attempt: globals()[attempt.payload](attempt))
 worker.handler(f"{JOB_TYPE}-async")(on_loop)
+worker.handler(f"{JOB_TYPE}-model")(loads_a_model)
 worker.run()

@@ -56,6 +56,32 @@ class PoolTest(unittest.TestCase):
         self.assertNotEqual(first["pid"], self.worker.pid)
         self.assertEqual(self.run_of(client.enqueue(f"{self.type}-async", keep_result=True), "completed")["result"], first["pid"])
 
+    def test_each_attempt_begins_in_the_context_of_its_worker(self):
+        self.start()
+        self.assertEqual([self.run_of(self.enqueue("changes_its_tenant"), "completed")["result"] for _ in range(2)], [["worker", True]] * 2)
+
+    def test_a_process_that_has_doubled_is_replaced_and_its_threads_get_time_to_end(self):
+        self.start(KILL_AFTER="600")
+        runs = [self.run_of(self.enqueue("leaks"), "completed") for _ in range(6)]
+        pids = [run["result"] for run in runs]
+        self.assertEqual(([run["attempt"] for run in runs], set(pids[:3]), len(set(pids))), ([1] * 6, {pids[0]}, 2))
+        self.assertIn(f"replacing process {pids[0]}, which has grown", (self.folder / "log").read_text())
+        (self.folder / "go").touch()
+        until(lambda: all((self.folder / run["job_id"]).exists() for run in runs))
+        self.worker.terminate()
+        until(lambda: not any(map(is_alive, pids)))
+
+    def test_a_replaced_process_ends(self):
+        self.start()
+        first, *_ = (self.run_of(self.enqueue("leaks"), "completed")["result"] for _ in range(5))
+        until(lambda: not is_alive(first))
+
+    def test_what_the_first_attempt_of_a_type_loads_is_no_growth(self):
+        self.start()
+        first = self.run_of(self.enqueue("describes"), "completed")["result"]["pid"]
+        self.run_of(client.enqueue(f"{self.type}-model"), "completed")
+        self.assertEqual(self.run_of(self.enqueue("describes"), "completed")["result"]["pid"], first)
+
     def test_a_timeout_ends_a_handler_that_holds_the_gil_and_what_it_started(self):
         self.start()
         job_id = self.enqueue("hangs", timeout=1, retry=ONCE)

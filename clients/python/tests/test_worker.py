@@ -1,6 +1,8 @@
 """The worker against scripted servers: what a real cluster does only by chance, or only after a long time."""
 
 import asyncio
+import contextvars
+import decimal
 import json
 import logging
 import os
@@ -83,7 +85,7 @@ class WorkerTest(unittest.TestCase):
         self.worker = pawl.Worker(pawl.Client([closed_port(self), scripted(self, respond).url], token="t"), **options)
         for job_type in types:
             self.worker.handler(job_type)(handler)
-        self.thread = threading.Thread(target=run, daemon=True)
+        self.thread = threading.Thread(target=contextvars.copy_context().run, args=(run,), daemon=True)
         self.thread.start()
         self.addCleanup(self.thread.join, 60)
         self.addCleanup(self.worker.stop)
@@ -91,6 +93,31 @@ class WorkerTest(unittest.TestCase):
     def outcomes(self, count):
         until(lambda: len(self.results) == count)
         return {token: result.get("outcome") for token, result in self.results.items()}
+
+    def test_each_attempt_begins_in_the_context_of_its_worker(self):
+        tenant, old_local = contextvars.ContextVar("tenant"), contextvars.ContextVar("asgiref.local")
+
+        def in_thread(_):
+            seen = [tenant.get(), decimal.getcontext().prec, old_local.get()["language"]]
+            tenant.set("ann")
+            decimal.getcontext().prec, old_local.get()["language"] = 2, "de"
+            return seen
+
+        async def on_loop(each):
+            return in_thread(each)
+
+        def start(handler):
+            tenant.set("worker")
+            old_local.set({"language": "en"})
+            decimal.setcontext(decimal.Context(prec=9))
+            self.start(handler, {"attempts": [attempt(1), attempt(2), attempt(3)]}, concurrency=1, prefetch=2)
+
+        for handler in in_thread, on_loop:
+            contextvars.Context().run(start, handler)
+            self.outcomes(3)
+            self.assertEqual([each.get("result") for each in self.results.values()], [["worker", 9, "en"]] * 3)
+            self.worker.stop()
+            self.thread.join(60)
 
     def test_an_attempt_that_arrives_twice_runs_once_and_a_lost_result_is_sent_again(self):
         started, losses = [], [HANG_UP, (503, {})]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import inspect
 import json
-import logging
 import re
 import threading
 import time
@@ -20,6 +19,7 @@ from typing import Any, Literal, NamedTuple, Optional, Protocol, TypeVar, Union,
 from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
+from ._log import log
 from ._steps import LARGE_VALUE_MAX_BYTES, Answered, StepStore, enclosing, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
@@ -349,7 +349,7 @@ class Attempt:
     def _advise(self, message: str) -> None:
         """Advice doesn't mark the run, since that fires alerts."""
         self.log(f"warn {message}")
-        logging.getLogger("pawl").warning("job %s: %s", self.job_id, message)
+        log.warning("job %s: %s", self.job_id, message)
 
     def _describe_ended_run(self, hook: Literal["on_failure", "on_cancel"]) -> None:
         """A hook is a job of its own, whose payload describes the run that has ended."""

@@ -1,14 +1,13 @@
-"""Renews Django's database connections, which Django itself does only around requests. Without Django, it does nothing."""
+"""Looks after Django's database and cache connections, which Django itself does only around requests. Without Django, it does nothing."""
 
 from __future__ import annotations
 
-import logging
 import sys
 from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any
 
-_log = logging.getLogger("pawl")
+from ._log import log
 
 
 def _database() -> Any:
@@ -23,7 +22,7 @@ def close_old_connections() -> None:
         if (database := _database()) is not None:
             database.close_old_connections()
     except Exception as error:
-        _log.warning("can't renew Django's database connections: %s", error)
+        log.warning("can't renew Django's database connections: %s", error)
 
 
 def close_connections() -> None:
@@ -36,6 +35,26 @@ def close_connections() -> None:
             each.close_pool()
     if (cache := sys.modules.get("django.core.cache")) is not None:
         cache.close_caches()
+
+
+def _caches() -> Any:
+    """Django keeps its cache clients in a context variable."""
+    return getattr(sys.modules.get("django.core.cache"), "caches", ()) if _database() is not None else ()
+
+
+def forget_caches() -> None:
+    """Threads must not share a client, since that of Memcached would mix up their replies."""
+    for alias in (caches := _caches()):
+        with suppress(AttributeError):
+            del caches[alias]
+
+
+def open_caches() -> None:
+    """Creates this thread's clients, or each of its attempts would connect anew. A client connects when it is first used."""
+    for alias in (caches := _caches()):
+        # A cache that is set up wrongly fails the handler that uses it.
+        with suppress(Exception):
+            caches[alias]
 
 
 class SharedConnections:

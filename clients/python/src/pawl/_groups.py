@@ -12,9 +12,9 @@ from ._client import Client
 from ._errors import Rejected, invalid
 from ._ids import Key, key_text
 from ._job import Duration
+from ._log import log
 from ._options import time_fields
 from ._results import JobHandle
-from ._runner import log
 
 #: The longest ids still fit into a query.
 _IDS_PER_READ = 50

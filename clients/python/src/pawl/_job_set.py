@@ -14,8 +14,8 @@ from ._definition import JobDefinition
 from ._details import JobDetails, check_details, details_from
 from ._errors import OutcomeUnknown, PawlError, Rejected, invalid
 from ._ids import key_in
+from ._log import log
 from ._options import queue_in
-from ._runner import log
 from ._values import Mismatch, decode
 
 P = TypeVar("P")

@@ -16,7 +16,8 @@ from typing import Any
 from ._attempt import Attempt, Report, StopReason
 from ._caller import to_json
 from ._light_types import LightTypes
-from ._runner import Handler, Obstacle, Processes, Runner, log
+from ._log import log
+from ._runner import Handler, Obstacle, Processes, Runner
 from ._steps import Answered
 
 REPORTS_MAX = 1000

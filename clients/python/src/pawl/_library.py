@@ -27,13 +27,14 @@ from ._job import Duration, to_timedelta
 from ._job_set import JobSet
 from ._lanes import Lanes
 from ._lazy import LazyClient
+from ._log import log
 from ._options import (
     ENQUEUE_OPTIONS, ONE_OFF_OPTIONS, RECURRING, as_written_at, default_cap_seconds, expires_from_now, is_recurring, is_unique, iso_duration,
     merge, queue_in, setting_fields, time_fields, traceparent_of,
 )
 from ._queues import QueueHandle
 from ._results import JobHandle, JobSnapshot, OnProgress, read_outcome, read_output, result_of, wait_for_outcome
-from ._runner import is_inside_handler, log
+from ._runner import is_inside_handler
 from ._schedules import Schedule, ScheduleChanges, build_schedules, send_schedules
 from ._setting_warnings import SettingWarnings, chosen_settings
 from ._settings import FilePath, find_devs, find_servers

@@ -5,13 +5,13 @@ Rows that have to follow one wait with it. After a few seconds, all are tried ag
 
 from __future__ import annotations
 
-import logging
 import math
 import time
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ._errors import PawlError, Rejected
+from ._log import outbox_log
 
 DEFER_SECONDS = 3.0
 WARN_SECONDS = 30.0
@@ -19,11 +19,10 @@ JOBS_MAX = 400
 
 
 class DeferredRows:
-    def __init__(self, log: logging.Logger) -> None:
+    def __init__(self) -> None:
         self.job_ids: set[str] = set()
         #: Why the first of them waits.
         self.reason: PawlError | None = None
-        self._log = log
         self._keys: set[str] = set()
         #: The labels and job ids of the erasures that wait.
         self._erasing: set[str] = set()
@@ -36,7 +35,7 @@ class DeferredRows:
         self.reason = self.reason or Rejected(failure.code, f"row {row_id} waits: {failure.message}")._because(failure.reason)
         if self._since - self._warned_at >= WARN_SECONDS:
             self._warned_at = self._since
-            self._log.warning("outbox %s", self.reason)
+            outbox_log.warning("outbox %s", self.reason)
 
     def holds_back(self, job: Mapping[str, Any]) -> bool:
         """Defers the row if it has to follow a deferred one."""

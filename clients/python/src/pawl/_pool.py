@@ -22,12 +22,18 @@ from typing import Any
 
 from ._attempt import Attempt, Report, Unreadable
 from ._django import close_connections
+from ._log import log
 from ._pool_child import KILL_AFTER_SECONDS, Child, fork, kill_group
-from ._runner import Handler, log
+from ._runner import Handler
 from ._stop_signals import stopping_on_signals
 
 REAP_POLL_SECONDS = 0.005
 WORKER_POLL_SECONDS = 0.5
+MIB = 1 << 20
+#: A process is replaced once it has doubled, and has grown by at least this much.
+GROWTH_MIN_BYTES = 256 * MIB
+#: So many replaced processes can linger at once, while their threads send what is left, such as reports to an error tracker.
+LINGERING_MAX = 2
 
 
 class _Process:
@@ -38,6 +44,8 @@ class _Process:
         self.connection = connection
         self.is_killed = False
         self.kill_timer: threading.Timer | None = None
+        self._job_types: set[str] = set()
+        self._bytes = self._warm_bytes = 0
         # A child that holds its GIL reads nothing, and must not block whoever writes to it.
         self._writer = ThreadPoolExecutor(1, "pawl-pool")
 
@@ -46,9 +54,25 @@ class _Process:
         with suppress(RuntimeError):
             self._writer.submit(self.connection.send, message)
 
+    def has_outgrown(self, job_type: str, resident_bytes: int) -> bool:
+        """The first attempt of each type imports modules and loads models. A new process would do the same, so that isn't growth."""
+        if job_type not in self._job_types:
+            self._job_types.add(job_type)
+            self._warm_bytes += max(0, resident_bytes - self._bytes)
+        self._bytes = resident_bytes
+        if resident_bytes - self._warm_bytes < max(self._warm_bytes, GROWTH_MIN_BYTES):
+            return False
+        log.info("replacing process %d, which has grown from %d to %d MiB", self.pid, self._warm_bytes // MIB, resident_bytes // MIB)
+        return True
+
     def kill(self) -> None:
         self.is_killed = True
         kill_group(self.pid)
+
+    def kill_later(self, kill: Callable[[], None]) -> None:
+        self.kill_timer = threading.Timer(KILL_AFTER_SECONDS, kill)
+        self.kill_timer.daemon = True
+        self.kill_timer.start()
 
     def close(self) -> None:
         self._writer.shutdown()
@@ -56,13 +80,14 @@ class _Process:
 
 
 class Pool:
-    """Starts processes as they are needed, and keeps them. `fail` gets the error that makes the pool useless."""
+    """Starts processes as they are needed, and keeps them until they have grown far. `fail` gets the error that makes the pool useless."""
 
     def __init__(self, handlers: Mapping[str, Handler], fail: Callable[[BaseException], None]) -> None:
         self._fail = fail
         self._lock = threading.Lock()
         self._idle: list[_Process] = []
         self._busy: dict[Attempt, _Process] = {}
+        self._lingering: list[_Process] = []
         self._control_lock = threading.Lock()
         self._is_closed = False
         close_connections()
@@ -82,14 +107,20 @@ class Pool:
                 return attempt._declined()
             self._busy[attempt] = process
             process.send("run", attempt._sent, attempt._start_by, attempt.deadline)
-        report, is_reusable = _follow(process, attempt)
+        report, resident_bytes = _follow(process, attempt)
+        has_outgrown = resident_bytes is not None and process.has_outgrown(attempt.job_type, resident_bytes)
         with self._lock:
             del self._busy[attempt]
             if process.kill_timer is not None:
                 process.kill_timer.cancel()
-            if report is not None and is_reusable and not process.is_killed:
-                self._idle.append(process)
-                return report
+            if report is not None and resident_bytes is not None and not process.is_killed:
+                if not has_outgrown:
+                    self._idle.append(process)
+                    return report
+                if len(self._lingering) < LINGERING_MAX:
+                    self._lingering.append(process)
+                    process.kill_later(partial(self._end_lingering, process))
+                    return report
         was_killed, exit_code = process.is_killed, self._reap(process)
         return report or (_killed(attempt) if was_killed else _crashed(attempt, exit_code))
 
@@ -98,11 +129,11 @@ class Pool:
         with self._lock:
             if (process := self._busy.get(attempt)) is not None:
                 process.send("stop", attempt._token, attempt._reason)
-                process.kill_timer = threading.Timer(KILL_AFTER_SECONDS, self._kill, [attempt])
-                process.kill_timer.daemon = True
-                process.kill_timer.start()
+                process.kill_later(partial(self._kill, attempt))
 
     def close(self) -> None:
+        with self._lock:
+            lingering, self._lingering = self._lingering, []
         with self._control_lock:
             self._is_closed = True
             with self._control, suppress(OSError):
@@ -110,13 +141,20 @@ class Pool:
         # The application may reap its children itself.
         with suppress(ChildProcessError):
             os.waitpid(self._server_pid, 0)
-        for process in self._idle:
+        for process in (*self._idle, *lingering):
             process.close()
 
     def _kill(self, attempt: Attempt) -> None:
         with self._lock:
             if attempt in self._busy:
                 self._busy[attempt].kill()
+
+    def _end_lingering(self, process: _Process) -> None:
+        with self._lock:
+            if process not in self._lingering:
+                return
+            self._lingering.remove(process)
+        self._reap(process)
 
     def _take(self) -> _Process:
         while True:
@@ -159,8 +197,8 @@ class Pool:
         return reply
 
 
-def _follow(process: _Process, attempt: Attempt) -> tuple[Report | None, bool]:
-    """Repeats on the worker's attempt what the handler does with its copy. Returns the report, and whether the process can go on."""
+def _follow(process: _Process, attempt: Attempt) -> tuple[Report | None, int | None]:
+    """Repeats on the worker's attempt what the handler does with its copy. Returns the report, and the process's size if it can go on."""
     store: Any = attempt._store
 
     def answered(number: int, refusal: str | None, news: dict[str, Any] | None = None) -> None:
@@ -170,7 +208,7 @@ def _follow(process: _Process, attempt: Attempt) -> tuple[Report | None, bool]:
         try:
             kind, *rest = process.connection.recv()
         except (EOFError, OSError):
-            return None, False
+            return None, None
         if kind == "call":
             getattr(attempt, rest[0])(*rest[1:])
         elif kind == "state":
@@ -178,9 +216,9 @@ def _follow(process: _Process, attempt: Attempt) -> tuple[Report | None, bool]:
         elif kind == "steps":
             store.store_together([(step, partial(answered, number)) for number, step in rest[0]])
         else:
-            report, is_reusable = rest
+            report, resident_bytes = rest
             whole = json.loads(report.text)
-            return attempt._ended({}, whole, report.plain or whole), is_reusable
+            return attempt._ended({}, whole, report.plain or whole), resident_bytes
 
 
 def _killed(attempt: Attempt) -> Report:

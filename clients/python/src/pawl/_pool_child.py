@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import itertools
 import os
+import resource
 import signal
 import sys
 import threading
 import time
-import traceback
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from multiprocessing.connection import Connection
 from typing import Any
 
 from ._attempt import Attempt, Report
+from ._log import plain_traceback
 from ._runner import Handler, Runner, is_async, own_loop
 from ._steps import Answered
 from ._stop_signals import stopping_on_signals
@@ -36,8 +37,8 @@ def fork(main: Callable[[], None], unneeded: Connection) -> int:
         unneeded.close()
         main()
         exit_code = 0
-    except BaseException:
-        traceback.print_exc()
+    except BaseException as error:
+        print(plain_traceback(error), file=sys.stderr)
     finally:
         os._exit(exit_code)
 
@@ -53,6 +54,15 @@ def _flush_output() -> None:
     for stream in sys.stdout, sys.stderr:
         with suppress(AttributeError, OSError, ValueError):
             stream.flush()
+
+
+def _resident_bytes() -> int:
+    """Without /proc, only the peak is known, which macOS counts in bytes and the others in KiB."""
+    try:
+        with open("/proc/self/statm", "rb", buffering=0) as file:
+            return int(file.read(128).split()[1]) * resource.getpagesize()
+    except OSError:
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)
 
 
 class Child:
@@ -95,7 +105,7 @@ class Child:
     def _ended(self, report: Report, is_reusable: bool = True) -> None:
         _flush_output()
         with self._lock:
-            self.tell(self._attempt, "ended", report, is_reusable)
+            self.tell(self._attempt, "ended", report, _resident_bytes() if is_reusable else None)
             self._attempt = None
             self._unanswered.clear()
 
@@ -106,8 +116,8 @@ class Child:
                     if self._attempt is None or self._connection.poll(TICK_SECONDS):
                         self._obey(runner, *self._connection.recv())
                     self._tick()
-        except BaseException:
-            traceback.print_exc()
+        except BaseException as error:
+            print(plain_traceback(error), file=sys.stderr)
         finally:
             kill_group(os.getpid())
 

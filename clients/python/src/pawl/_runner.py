@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-import logging
 import queue
 import sys
 import threading
@@ -14,10 +13,13 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from functools import partial
 from typing import Any, Optional, Protocol
 
 from ._attempt import Attempt, Cancelled, GiveUp, Report, Retry
-from ._django import SharedConnections, close_old_connections
+from ._contexts import StartingContext
+from ._django import SharedConnections, close_old_connections, forget_caches, open_caches
+from ._log import log
 from ._steps import run_now
 
 Handler = Callable[[Attempt], Any]
@@ -28,8 +30,6 @@ Caught = tuple[type[BaseException], ...]
 # How long the tasks that handlers left behind get to end.
 LOOP_CLOSE_SECONDS = 1.0
 RETRY_WAIT_MAX_MS = 3_600_000
-
-log = logging.getLogger("pawl")
 
 # The calls that the current async handler has running in threads.
 _thread_calls: ContextVar[set[Future[Any]]] = ContextVar("pawl_thread_calls")
@@ -91,6 +91,7 @@ class Processes(Protocol):
 class Runner:
     """Calls `ended` exactly once for each attempt that it starts, and never from within `start` or `cancel`.
 
+    Each attempt begins in a copy of the context in which the runner was created.
     With a `pool`, each thread only waits for a process. `threads` is how many of the caller's own threads call `work`.
     """
 
@@ -98,6 +99,7 @@ class Runner:
         self, handlers: Mapping[str, Handler], loop: asyncio.AbstractEventLoop | None, ended: Callable[[Report], None],
         pool: Processes | None = None, threads: int = 0, obstacle: Obstacle | None = None,
     ) -> None:
+        self._context = StartingContext(forget_caches)
         self._obstacle = obstacle
         self._pool = pool
         self._handlers = handlers
@@ -116,7 +118,7 @@ class Runner:
         if self._loop is not None and attempt.job_type in self._async_types:
             # Waking the loop costs a system call, which its own thread can do without.
             soon = self._loop.call_soon if threading.get_ident() == self._loop_thread else self._loop.call_soon_threadsafe
-            soon(self._start_task, attempt)
+            soon(self._start_task, attempt, context=self._context.copy())
             return
         if self._threads < running:
             # Daemon threads, so that a handler that never returns can't keep the process from exiting.
@@ -135,15 +137,15 @@ class Runner:
             self._queue.put(None)
 
     def work(self) -> None:
-        run = self._call if self._pool is None else self._pool.run
+        run = partial(self._call, self._context.copy().run(StartingContext, open_caches)) if self._pool is None else self._pool.run
         while (attempt := self._queue.get()) is not None:
             why = self._obstacle(attempt) if self._obstacle else None
             self._ended(attempt._declined(why) if why else run(attempt))
 
-    def _call(self, attempt: Attempt) -> Report:
+    def _call(self, context: StartingContext, attempt: Attempt) -> Report:
         handler = self._handlers[attempt.job_type]
         close_old_connections()
-        report = call_handler(handler, attempt, threading.current_thread()) if attempt._begin() else attempt._declined()
+        report = context.copy().run(call_handler, handler, attempt, threading.current_thread()) if attempt._begin() else attempt._declined()
         close_old_connections()
         return report
 

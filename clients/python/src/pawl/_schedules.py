@@ -13,8 +13,8 @@ from ._definition import JobDefinition, P
 from ._errors import invalid
 from ._ids import Key
 from ._job import Duration
+from ._log import log
 from ._options import SCHEDULE_OPTIONS, SETTINGS, check_names, is_recurring
-from ._runner import log
 
 
 class Schedule(Generic[P]):

@@ -15,7 +15,7 @@ from ._attempt import Report
 from ._caller import TRANSIENT, Call, Caller, backoff, read_json, to_json
 from ._errors import PawlError, refuses_contents
 from ._ledger import REPORTS_MAX, Ledger
-from ._runner import log
+from ._log import log
 
 TICK_SECONDS = 0.2
 WAIT_MAX_SECONDS = 20.0

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ._job import to_timedelta
-from ._runner import log
+from ._log import log
 
 QUEUE_NAMES_MAX = 1000
 

@@ -17,7 +17,8 @@ from typing import Any, TypeVar
 from ._caller import segment
 from ._client import Client
 from ._ledger import Ledger
-from ._runner import Handler, Obstacle, Processes, is_async, log, own_loop
+from ._log import log
+from ._runner import Handler, Obstacle, Processes, is_async, own_loop
 from ._session import Mailbox, Session
 from ._stop_signals import stopping_on_signals
 

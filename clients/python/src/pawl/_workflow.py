@@ -10,7 +10,6 @@ import asyncio
 import heapq
 import inspect
 import json
-import logging
 import sys
 import threading
 import time
@@ -26,6 +25,7 @@ from ._calls import WORK, Calls, Label, WorkOutcome, listed, text_of
 from ._errors import JobFailed
 from ._held_calls import HeldCalls
 from ._job import Duration, instant
+from ._log import log
 from ._parking import Activity, Parking, canceller, current_branch
 from ._plain_log import PLAIN_POLICY, PlainLog
 from ._step_errors import error_text, step_error
@@ -56,8 +56,6 @@ STUCK_ERROR = "the handler awaited a stopped call; call stop_work outside the ta
 
 #: Asks to make a job's run a workflow. A state before version 8 ignores it, and so sends no news.
 PROMOTION = {"kind": "stray", "name": "promotion"}
-
-log = logging.getLogger("pawl")
 
 Begin = Callable[[], Coroutine[Any, Any, None]]
 

@@ -34,6 +34,7 @@ from ._delays import counted_from
 from ._erasures import ERASURE_ROW, Erasure, ErasureIncomplete, checked_label
 from ._errors import PawlError, Rejected
 from ._job import with_time
+from ._log import outbox_log
 from ._outbox_connection import LOCK_SECONDS, QUERY_SECONDS, SenderConnection
 from ._outbox_rows import JOBS_MAX, DeferredRows, order_keys, subjects_of
 from .types import NewJob
@@ -55,7 +56,6 @@ _INSTRUCTIONS = {
 _REPLACING = ("replace", "keep_unfinished")
 # MySQL's error numbers for a function that doesn't exist.
 _NO_SUCH_FUNCTION = (1305, 1370)
-_log = logging.getLogger("pawl.outbox")
 
 
 def add(cursor: Any, job: NewJob) -> str:
@@ -131,7 +131,7 @@ class Sender:
         self._changes = Changes(self._client)
         self._holding = Changes(self._client, hold=True)
         self._connection: SenderConnection | None = None
-        self._deferred = DeferredRows(_log)
+        self._deferred = DeferredRows()
         self._blocked = 0
         self._stopped = threading.Event()
 
@@ -145,7 +145,7 @@ class Sender:
                 self._stopped.wait(poll_seconds if is_idle else 0)
             except Exception as error:
                 if failures % 30 == 0 and not self._stopped.is_set():
-                    _log.warning("can't send the outbox, and will keep trying: %s", error)
+                    outbox_log.warning("can't send the outbox, and will keep trying: %s", error)
                 self._stopped.wait(backoff(failures))
                 failures += 1
         self.close()
@@ -162,7 +162,7 @@ class Sender:
         """Sends up to 500 rows. If it raises, the rows that Pawl hasn't confirmed stay for the next call."""
         sent = self._send()
         if sent == Round(0, 0) and (reason := self._deferred.reason) is not None:
-            self._deferred = DeferredRows(_log)
+            self._deferred = DeferredRows()
             raise reason
         return sent
 
@@ -532,7 +532,7 @@ def _settle(connection: Any, rows: Sequence[_Row], verdicts: _Verdicts, release:
         if (refusal := verdicts.get(row.id)) is not None:
             # Escaped, because a character that the column can't store would block the outbox for good.
             reason = str(refusal)[:1000].encode("unicode_escape").decode()
-            _log.error("Pawl refused row %s, job %r: %s", row.id, row.job_id, reason)
+            outbox_log.error("Pawl refused row %s, job %r: %s", row.id, row.job_id, reason)
             _execute(cursor, "UPDATE pawl_outbox SET error = ? WHERE id = ?", reason, row.id)
     connection.commit()
     if release is not None:
@@ -558,7 +558,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         rounds = list(iter(sender.send, Round(0, 0)))
     except Exception as error:
-        _log.error("can't send the outbox: %s", error)
+        outbox_log.error("can't send the outbox: %s", error)
         return 1
     refused = sum(each.refused for each in rounds)
     print(f"sent {sum(each.sent for each in rounds)}, refused {refused}")

@@ -23,14 +23,16 @@ from ._attempt import Attempt, Cancelled, Report
 from ._caller import Call, Caller, T, _headers_of, _target_of
 from ._client import Client
 from ._connections import Response
+from ._contexts import StartingContext
 from ._definition import Around, handlers_of
 from ._errors import PawlError, Rejected, failure_of, invalid
 from ._job import Duration, instant, to_timedelta
 from ._library import AnyJob, JobOutbox, Pawl
+from ._log import log
 from ._parking import current_branch
 from ._results import OnProgress, read_outcome
 from ._routes import Routes
-from ._runner import Handler, await_handler, call_handler, is_async, log, own_loop
+from ._runner import Handler, await_handler, call_handler, is_async, own_loop
 from ._steps import Answered, AttemptOver
 from .outbox import Round, Sender, _next_rows, _settle, _Verdicts
 from .types import Execution
@@ -60,6 +62,7 @@ class TestPawl(Pawl):
         jobs = list(jobs)
         super().__init__(_PipedClient(self._ask), namespace=namespace)
         self._handlers = handlers_of(jobs, around)
+        self._context = StartingContext()
         self._set_time = set_time
         self._given_database, self._database = outbox, outbox
         self._time = datetime.min.replace(tzinfo=timezone.utc)
@@ -89,7 +92,7 @@ class TestPawl(Pawl):
             refusals = self._send_outbox()
             reply = self._ask({"advance_to": _text(time)})
             while "attempt" in reply:
-                ended = self._run(reply["attempt"])
+                ended = self._context.copy().run(self._run, reply["attempt"])
                 refusals += self._send_outbox()
                 reply = self._ask({"ended": ended})
             # A row may have waited for an attempt to end.
@@ -128,7 +131,8 @@ class TestPawl(Pawl):
         for refusal in self._send_outbox():
             raise refusal
         if not self.status(job_id, receipt=receipt).done:
-            self._watched[job_id] = on_progress
+            caller = StartingContext()
+            self._watched[job_id] = on_progress and (lambda progress: caller.copy().run(on_progress, progress))
             try:
                 self.advance()
             finally:

@@ -10,3 +10,10 @@ TASKS = {
     "default": {"BACKEND": "pawl.django.Backend", "QUEUES": ["default", "mail"], "OPTIONS": {"namespace": "shop"}},
     "immediate": {"BACKEND": "django.tasks.backends.immediate.ImmediateBackend"},
 }
+if "DJANGO_LOG" in os.environ:
+    LOGGING = {
+        "version": 1,
+        "disable_existing_loggers": False,
+        "handlers": {"console": {"class": "logging.StreamHandler"}},
+        "root": {"handlers": ["console"], "level": "INFO"},
+    }

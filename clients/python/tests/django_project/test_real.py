@@ -99,6 +99,18 @@ class RealCase(TransactionTestCase):
 
 
 class WorkerTest(RealCase):
+    def test_no_task_sees_what_an_earlier_one_has_set_and_none_writes_lines_of_the_log(self):
+        for flags in [], ["--threads"]:
+            worker, log = self.start_worker("--concurrency=1", *flags, DJANGO_LOG="1")
+            for each in [tasks.changes_its_language, tasks.changes_its_language_later] * 2:
+                self.assertEqual(finished(each.enqueue()).return_value, [settings.LANGUAGE_CODE, settings.TIME_ZONE])
+            first, second = (finished(tasks.users_of_its_cache_client.enqueue()).return_value for _ in range(2))
+            self.assertEqual(second, first * 2)
+            finished(tasks.greets.enqueue("a\x1b]0;T\x07\nFORGED"))
+            self.assertEqual(log().count("\nValueError: no such user: a^[]0;T^G\n    FORGED\n"), 2, log())
+            worker.terminate()
+            worker.wait(60)
+
     @tag("sqlite")
     def test_tasks_run_in_processes_and_in_threads(self):
         for flags in [], ["--threads"]:

@@ -19,8 +19,8 @@ from .._attempt import Attempt
 from .._client import Client
 from .._erasures import erasure_row_id
 from .._errors import Rejected
+from .._log import log
 from .._outbox_connection import QUERY_SECONDS, SenderConnection
-from .._runner import log
 from ..outbox import _change_of, _fetch, _Row
 from ._sending import outbox_database
 

@@ -27,10 +27,10 @@ from .._groups import GroupHandle
 from .._ids import Key, new_id
 from .._job_set import JobSet, JobSetChange
 from .._library import GROUP_LABEL, JobOutbox, Pawl, _check_same_list, _given, _has_key
+from .._log import log
 from .._options import SCHEDULE_OPTIONS, check_names, merge, time_fields
 from .._queues import QueueHandle
 from .._results import JobHandle
-from .._runner import log
 from ._gate import DEBOUNCED_LABEL
 from ._sending import CALLERS_FAULT, Courier, DjangoSender, outbox_database, outbox_model
 from ._tasks import definition_of

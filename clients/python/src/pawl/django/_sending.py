@@ -7,6 +7,7 @@ import threading
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
+from contextvars import Context
 from functools import partial
 from typing import Any
 
@@ -16,9 +17,10 @@ from django.db import connections, router
 
 from .._client import Client
 from .._errors import PawlError
+from .._log import outbox_log
 from .._options import is_recurring
 from .._outbox_connection import QUERY_SECONDS, SenderConnection
-from ..outbox import Round, Sender, _Change, _delete, _fetch, _log, _Row, _Verdicts
+from ..outbox import Round, Sender, _Change, _delete, _fetch, _Row, _Verdicts
 
 #: How long a process keeps its sender's connection for the next commit.
 LINGER_SECONDS = 10.0
@@ -113,7 +115,8 @@ class Courier:
         wanted.set()
         if running.acquire(blocking=False):
             # Not a daemon, so that a script sends its rows before it exits.
-            threading.Thread(target=self._run, args=(running, wanted), name="pawl-courier", daemon=False).start()
+            # The thread serves all requests, so it must not inherit this one's context, as threads do in a free-threaded Python.
+            threading.Thread(target=Context().run, args=(self._run, running, wanted), name="pawl-courier", daemon=False).start()
 
     def _run(self, running: threading.Lock, wanted: threading.Event) -> None:
         while True:
@@ -124,7 +127,7 @@ class Courier:
                         sender.send_committed()
             except Exception as error:
                 wanted.clear()
-                _log.warning("can't send the outbox now, so the worker will: %s", error)
+                outbox_log.warning("can't send the outbox now, so the worker will: %s", error)
             running.release()
             if not (wanted.is_set() and running.acquire(blocking=False)):
                 return

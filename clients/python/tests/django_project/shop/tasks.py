@@ -1,9 +1,12 @@
 import os
 import signal
+import threading
 import time
 
+from django.core.cache import caches
 from django.db import connection
 from django.tasks import task
+from django.utils import timezone, translation
 
 import pawl
 import pawl.django
@@ -49,6 +52,32 @@ def fails(how):
     if how == "crash":
         os.kill(os.getpid(), signal.SIGKILL)
     raise pawl.GiveUp("shop.undiscovered.Error: not a class") if how == "give up" else KeyError(how)
+
+
+@task
+def changes_its_language():
+    seen = [translation.get_language(), timezone.get_current_timezone_name()]
+    translation.activate("de")
+    timezone.activate("Asia/Tokyo")
+    return seen
+
+
+@task
+async def changes_its_language_later():
+    return changes_its_language.func()
+
+
+@task
+def users_of_its_cache_client():
+    """Returns the threads that have used this task's client, once for each task."""
+    users = vars(caches["default"]).setdefault("users", [])
+    users.append(threading.get_ident())
+    return users
+
+
+@pawl.django.task(retry={"attempts": 1})
+def greets(name):
+    raise ValueError(f"no such user: {name}")
 
 
 @task

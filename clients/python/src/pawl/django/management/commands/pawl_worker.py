@@ -17,7 +17,7 @@ from django.db import connections
 
 from ...._caller import TRANSIENT, backoff
 from ...._errors import PawlError
-from ...._runner import log
+from ...._log import keep_plain, log
 from ...._worker import Worker
 from ..._backend import connection, only_backend
 from ..._gate import Gate
@@ -28,6 +28,8 @@ from ..._tasks import SCHEDULE_SET, discover, schedules
 PERMISSIONS = ("worker:run", "jobs:write", "jobs:read", "jobs:payload", "executions:verify", "jobs:erase")
 SENDER_STOP_SECONDS = 3.0
 WARN_EVERY_FAILURES = 30
+#: These log the errors of tasks too.
+OTHER_LOGGERS = ("django.tasks", "django.dispatch", "asyncio")
 
 
 class Command(BaseCommand):
@@ -48,6 +50,8 @@ class Command(BaseCommand):
             log.addHandler(handler := logging.StreamHandler())
             handler.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(message)s"))
             log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
+        for name in OTHER_LOGGERS:
+            logging.getLogger(name).addFilter(keep_plain)
         pawl = connection()
         if not (definitions := discover(only_backend().alias)):
             raise CommandError("there are no tasks; define them in a tasks.py of an installed application")
