@@ -17,4 +17,6 @@ export type Break = {
 // oxfmt-ignore
 export const breaks: readonly Break[] = [
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=7", now: "max_state_version=8" } },
+  { step: "Each attempt begins in the context in which its worker began" },
+  { step: "A process that has doubled" },
 ];
