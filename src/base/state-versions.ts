@@ -163,6 +163,8 @@ export const introducedIn = {
   wokenRuns: 8,
   /** The cancellation of a failed workflow says who asked for it, and its children don't claim that it went on. */
   namedCancels: 8,
+  /** A deleted one-off job whose only run hasn't started leaves the table with that run, and is stored once. */
+  shortDeletions: 9,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

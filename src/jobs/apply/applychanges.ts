@@ -26,7 +26,8 @@ import { countDropped } from "../alerts/messages.ts";
 import { calendarProblem } from "../schedules/apply-calendars.ts";
 import { addAbout, release, spansByHand } from "../chains/dependencies.ts";
 import {
-  cancelLive, closeIfOver, dropVersion, ending, leaveIfDone, makeExecution, origin, recordUnrun, retire, unlink,
+  cancelLive, cancelWithRun, closeIfOver, dropVersion, ending, hasOnlyUnstartedRun, leaveIfDone, makeExecution, origin, recordUnrun, retire,
+  unlink,
 } from "./executions.ts";
 import { tie, tieProblem } from "../chains/linking.ts";
 import { reclass } from "./reclass.ts";
@@ -444,6 +445,13 @@ function cancelJob(state: State, job: number, cancelRunning: boolean, keepsId: b
   const definition = definitionOf(state, job);
   const { jobId } = definition;
   if (jobId === BACKUP_JOB) forgetBackups(state);
+  const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
+  const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
+  if (supports(state, "shortDeletions") && hasOnlyUnstartedRun(state, job)) {
+    jobEvent(state, eventCode["job.cancelled"], job);
+    cancelWithRun(state, job, { ...definition, past });
+    return jobId;
+  }
   copier.dropCopies(state, job, cancelRunning);
   if (jobs.has(job, jobFlags.dead)) dropDeadLetter(state, jobId);
   jobs.flags[job] = ((jobs.flags[job] as number) & ~jobFlags.dead) | jobFlags.deleted;
@@ -451,8 +459,6 @@ function cancelJob(state: State, job: number, cancelRunning: boolean, keepsId: b
   state.timers.disarm(job);
   state.streaks.drop(job);
   state.holds.drop(job);
-  const deletion = { did: "delete", by: state.changedBy, apply: state.appliedBy } as const;
-  const past = state.version === 1 ? undefined : pastWith(definition, jobs.revision[job] as number, state.clockMs, deletion);
   retire(state, job, "cancelled", { ...definition, past });
   if (keepsId) keepId(state, jobId);
   jobs.rows.touch(job);

@@ -254,6 +254,23 @@ export function cancelLive(state: State, slot: number): "cancelled" | "cancellin
   return "cancelled";
 }
 
+/** Whether a one-off job has nothing but its own run, which has never started. Nearly every job of a backlog is like that. */
+export function hasOnlyUnstartedRun(state: State, job: number): boolean {
+  const { jobs, live } = state;
+  const slot = jobs.liveHead[job] as number;
+  const flags = (jobs.flags[job] as number) & ~(jobFlags.inBlock | jobFlags.anew | jobFlags.paused);
+  if (flags !== (jobFlags.used | jobFlags.oneShot) || jobs.liveCount[job] !== 1 || jobs.dueAtMs[job] !== 0) return false;
+  if (jobs.history(job) !== 0 || state.ties.has(job) || state.hooks.has(job) || state.classOf(job).spec.everyNode === true) return false;
+  const isUnstarted = live.state[slot] === liveState.queued && live.attempt[slot] === 0 && live.originOf(slot) === origin.scheduled;
+  return isUnstarted && live.kindOf(slot) === runKind.plain && live.abilitiesOf(slot) === 0 && !live.isReplaced(slot);
+}
+
+/** Ends such a job with its run. `definition` is what is kept of it. */
+export function cancelWithRun(state: State, job: number, definition: Definition): void {
+  const slot = state.jobs.liveHead[job] as number;
+  endExecution(state, slot, ending.cancelled, state.clockMs, cancelNote(state, slot), undefined, "", definition);
+}
+
 /** It keeps the last error, which tells people whether the run did any work. */
 function cancelNote({ version, live, cold }: State, slot: number): string {
   if (version <= 2 || live.attempt[slot] === 0) return "cancelled before it started";
@@ -274,6 +291,7 @@ export function endExecution(
   note: string,
   startAtMs = state.live.startedAtMs[slot] as number,
   jobId = "",
+  leavingAs?: Definition,
 ): void {
   const { live, jobs, record } = state;
   const job = live.job[slot] as number;
@@ -286,7 +304,7 @@ export function endExecution(
   decideId(state, slot, how, hook !== undefined);
   startInterval(state, job, 1);
   const isFinishing = jobId !== "" && mayFinish(state, job, jobId);
-  const leaving = isFinishing ? undefined : leavingWith(state, job, 1);
+  const leaving = isFinishing ? undefined : (leavingAs ?? leavingWith(state, job, 1));
   const node = state.nodes.withSession(live.session[slot] as number);
   fillRecord(state, slot, how, note, startAtMs, endAtMs);
   record.node = node ? node.number : 0;
