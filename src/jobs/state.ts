@@ -252,7 +252,7 @@ export class State {
     this.families = new FamilyTable(this.cold);
     this.pods = new Pods(this.cold);
     this.audit = new Audit(this.cold);
-    this.operations = new Operations(this.cold);
+    this.operations = new Operations(this.cold, this.jobRoom + 1);
     this.formerNodes = new FormerNodes(this.cold);
     this.everyNode = new EveryNodeTable(this.cold);
     this.segments = new Segments(this.cold, capacity.segmentJobs);

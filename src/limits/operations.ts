@@ -30,21 +30,34 @@ export const operationLimits = {
   operationLabelsMax: 8,
   operationRateMax: 10_000_000,
 
-  /** How many jobs one step handles. The more expensive the action, the smaller the step. `countedPerStepMax` is for dry runs. */
+  /** How many definitions an operation remembers its verdict on. Half of them must cover the relatives of one job. */
+  verdictsKeptMax: 131_072,
+
+  /**
+   * How many plain jobs one step handles, so that it is applied within about two milliseconds. A job with a large definition, runs,
+   * copies or dependents counts as several. `countedPerStepMax` is for dry runs.
+   */
   pausedPerStepMax: 4_096,
   resumedPerStepMax: 1_024,
   triggeredPerStepMax: 128,
-  cancelledPerStepMax: 64,
-  countedPerStepMax: 262_144,
+  cancelledPerStepMax: 32,
+  countedPerStepMax: 65_536,
+  /** This much of a definition, or this many unfinished runs, count as another job. */
+  stepBytesPerJob: 8_192,
+  stepRunsPerJob: 4,
   /** The maximum size of a step's encoded job list. Consecutive jobs are encoded as a single item. */
   stepMaxBytes: 65_536,
+  /** The same for the records of passed due times that go before it. The jobs that get none are left to the next step. */
+  stepRecordsMaxBytes: 16_384,
   /**
-   * How long the leader may scan jobs in one turn of the event loop. After each scan or step, it pauses for `operationRestTimes` times as
-   * long as that work took.
+   * How long the leader may scan jobs in one turn of the event loop. While other work is waiting, it then rests for `operationRestTimes`
+   * times as long as that scan or step took.
    */
-  operationSliceMs: 3,
+  operationSliceMs: 1.5,
   operationRestTimes: 8,
   operationRestMaxMs: 100,
+  /** A follower that lacks more entries than this counts as waiting work. */
+  operationLagEntries: 64,
   operationStepsPerSecond: 10,
   /** If a rate-limited operation falls behind, it may catch up by at most this much. */
   operationBehindMs: 1_000,
@@ -52,6 +65,8 @@ export const operationLimits = {
   operationWaitMs: 100,
   /** How often an operation saves its progress while it finds no matching jobs. */
   operationQuietMs: 1_000,
+  /** New jobs keep their own lines for this long after a cancellation or pause, while the leader clears the old lines. */
+  cohortMs: 5_000,
   /** Bulk triggers and redrives wait while the table of live executions is more than this fraction full. */
   operationLiveShare: 0.5,
 

@@ -13,8 +13,18 @@ export const planLimits = {
   opens: 65_536,
   /** Runs taken from backlogs. */
   splits: 32_768,
-  /** Runs set aside for a cancellation or pause. Each needs a look at its job's definition. */
-  withholds: 512,
+  /** How many runs are set aside for a cancellation or pause, and for how long, before each line gets only one more look. */
+  withholds: 4_096,
+  withholdMs: 1,
+  /** Lines that come back after they have stepped aside. */
+  unsortedLines: 64,
+  /** All comparisons of runs with such operations. Each may have to read definitions. */
+  stopChecksMs: 4,
+  /** Rows of the job table that are searched for a new job's key, in place of splitting a backlog. A plan may exceed this once. */
+  keyRows: 1_048_576,
+  /** A larger table isn't searched, and a search gives up after finding this many jobs. */
+  keyRowsMax: 16_777_216,
+  keyJobs: 64,
   /** Gates that are tried, of each kind (planner/lines/gates.ts). */
   gates: 256,
   /** Flows that open gates let through and that then start nothing. */

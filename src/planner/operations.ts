@@ -1,12 +1,12 @@
 // Turns a bulk operation request into a command, and computes the due times of the jobs that it resumes.
 
 import { formatInstant } from "../base/time.ts";
+import { whenFrom } from "../definition/stored.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import type { Command, JobRef, KeyUse } from "../jobs/command.ts";
-import { settingsOf } from "../jobs/definition.ts";
-import { JobRangeWriter, decodeRanges } from "../jobs/operations/items.ts";
+import { JobRangeWriter, decodeRanges, type StepFields } from "../jobs/operations/items.ts";
 import type { State } from "../jobs/state.ts";
-import { definitionOf } from "../jobs/tables/definitionrows.ts";
+import { definitionOf, DefinitionWalk } from "../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import { selectsDeadLetters, type OperationFields, type Selection } from "../jobs/operations/table.ts";
 import type { Change } from "../jobs/views.ts";
@@ -66,30 +66,38 @@ export function selectionText(select: Selection): string {
   return parts.length === 0 ? "all jobs" : parts.join(" ");
 }
 
-/** Recomputes any due times in a bulk resume step that have already passed. The jobs were still paused at those times. */
-export function refreshResumeStep(state: State, items: Uint8Array, nowMs: number): Uint8Array {
-  const runs = [...decodeRanges(items)];
-  if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return items;
+/**
+ * Recomputes any due times in a bulk resume step that have already passed. The jobs were still paused at those times. Once `isOver`, it
+ * leaves the remaining jobs to the next step.
+ */
+export function refreshResumeStep<Step extends StepFields>(state: State, step: Step, nowMs: number, isOver: () => boolean): Step {
+  const runs = [...decodeRanges(step.items)];
+  // A job without a shared schedule has only one time, which it keeps.
+  const mayMove = (job: number, dueMs: number): boolean => dueMs !== 0 && dueMs <= nowMs && state.jobs.schedule[job] !== 0;
+  if (!runs.some(({ value }) => value !== 0 && value <= nowMs)) return step;
   const out = new JobRangeWriter();
   const due = new ResumedDue(state, nowMs);
   for (const { first, count, generation, revision, value, isForbidden } of runs) {
     for (let job = first; job < first + count; job++) {
-      const isPast = value !== 0 && value <= nowMs && state.jobs.is(job, generation, revision);
+      const isPast = mayMove(job, value) && state.jobs.is(job, generation, revision);
+      if (isPast && out.count > 0 && isOver()) return { ...step, next: String(job), isLast: false, items: out.take() };
       out.add(job, generation, revision, isPast ? due.of({ job }) : value, isForbidden);
     }
   }
-  return out.take();
+  return { ...step, items: out.take() };
 }
 
 /** Computes the next due times of resumed jobs, evaluating each shared cron schedule only once. */
 export class ResumedDue {
   private readonly state: State;
   private readonly nowMs: number;
+  private readonly walk: DefinitionWalk;
   private readonly known = new Map<number, number>();
 
   constructor(state: State, nowMs: number) {
     this.state = state;
     this.nowMs = nowMs;
+    this.walk = new DefinitionWalk(state);
   }
 
   of({ job }: Pick<JobRef, "job">): number {
@@ -106,7 +114,7 @@ export class ResumedDue {
   private alone(job: number, lastMs: number): number {
     const { state } = this;
     if (state.jobs.has(job, jobFlags.follows)) return 0;
-    const schedule = withDays(state, settingsOf(definitionOf(state, job)).schedule);
+    const schedule = withDays(state, whenFrom(this.walk.of(job).specJson));
     const dueMs = firstDue(schedule, Math.max(this.nowMs, lastMs), state.jobs.idHash[job], recordedEvents(state, job));
     return dueMs > lastMs ? dueMs : 0;
   }

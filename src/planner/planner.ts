@@ -125,7 +125,7 @@ export class Planner {
     this.lines = new Lines(state, (item) => due.isDue(item));
     const { lines } = this;
     this.withheld = new Withheld(state, lines, (item) => due.isDue(item) && this.inFlight[item] === 0);
-    this.order = new KeyOrder(state, lines, this.pools, (job) => this.withheld.stopOf(job) !== undefined);
+    this.order = new KeyOrder(state, lines, this.pools, this.withheld);
     this.gates = lines.shares.gates;
     const heads = { head: lines.head.bind(lines), turnOf: lines.turnOf.bind(lines), waitingSinceMs: this.headSinceMs.bind(this) };
     this.claims = new Claims(state, { ...heads, wake: (flow) => this.gates.wake(flow) }, this.pools, this.reserved);
@@ -351,7 +351,7 @@ export class Planner {
       const used = this.planHead(line, line.flow, nowMs);
       this.gates.passOn(line.flow);
       left -= used;
-      if (this.hasWalkedEnough) return void (this.isCutShort = true);
+      if (this.hasWalkedEnough || this.withheld.isSpent) return void (this.isCutShort = true);
       this.isOut ||= used === 0 && this.pools.free <= 0;
       if (this.isOut && !asksAll) return;
       // There may be more of them.
@@ -367,7 +367,7 @@ export class Planner {
     const { lines } = this;
     const item = lines.head(line);
     if (!this.due.isDue(item)) {
-      lines.shift(line);
+      this.withheld.remove(line);
       return 0;
     }
     if ((this.state.memory.dueAtMs[item] as number) > nowMs) this.gates.hold(from, from);

@@ -8,7 +8,7 @@ const order = "src/planner/lines/key-order.ts";
 // oxfmt-ignore
 export const keyOrder: readonly Mutant[] = [
   mutant("H46a", "a job doesn't wait for an earlier one of another type", "test/sim/key-order.test.ts", {
-    file: order, find: " && !lines.hasEarlier(line, counts)", put: "",
+    file: order, find: " && !lines.hasEarlier(line, counts, isWithheld)", put: "",
   }),
   mutant("H46a", "an earlier job is hidden in a backlog", units, {
     file: order, find: " || !lines.splitBefore(line, counts)", put: "",

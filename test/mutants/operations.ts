@@ -5,6 +5,7 @@ import { mutant, SEEDS, type Mutant } from "./mutant.ts";
 const steps = "test/planner/operations.test.ts";
 const copies = "test/planner/operationcopies.test.ts";
 const stops = "test/library/bulk-stops.test.ts";
+const backlog = "test/planner/stopped-backlog.test.ts";
 const withheld = "src/planner/lines/withheld.ts";
 const outcomes = "src/jobs/apply/late-outcomes.ts";
 
@@ -46,8 +47,23 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22h", "a job that a pause matches by its error starts", stops, {
     file: "src/cluster/answers/search/jobselector.ts",
-    find: "filter.isWide === true ? errorOfJob(",
-    put: "false ? errorOfJob(",
+    find: "search.isWide ? verdicts.ifError : verdicts.no",
+    put: "verdicts.no",
+  }),
+  mutant("H22m", "a new job waits behind a cancelled backlog", backlog, {
+    file: "src/planner/lines/line-index.ts",
+    find: "if (cohort !== 0) return",
+    put: "if (cohort < 0) return",
+  }),
+  mutant("H22m", "a new job overtakes an earlier one with its key, deep in a cancelled backlog", backlog, {
+    file: "src/planner/lines/lines.ts",
+    find: "      this.splitOut(job);\n",
+    put: "",
+  }),
+  mutant("H22n", "an operation never rests", steps, {
+    file: "src/cluster/upkeep/operations.ts",
+    find: "isQuiet ? this.settledAtMs : this.restsUntilMs",
+    put: "this.settledAtMs",
   }),
   mutant("H22j", "a cancelled group's items start", "test/sim/stops.test.ts", {
     file: "src/cluster/leading/entry-writer.ts",
@@ -107,8 +123,8 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22b", "jobs that took the numbers of others are changed, too", steps, {
     file: "src/cluster/answers/search/jobselector.ts",
-    find: "return !isReused || this.walk.of(job).uid <= index;",
-    put: "return !isReused || index >= 0;",
+    find: "this.walk.of(job).uid > this.operation.index;",
+    put: "false;",
   }),
   mutant("H22b", "a job runs although it was paused after the leader selected it", steps, {
     file: "src/jobs/operations/apply.ts",

@@ -28,7 +28,7 @@ export const timelines: readonly string[] = [
   ...lettered("H19", "f"),
   ...lettered("H20", "d"),
   ...lettered("H21", "b"),
-  ...lettered("H22", "l"),
+  ...lettered("H22", "n"),
   ...lettered("H23", "g"),
   ...lettered("H24", "f"),
   ...lettered("H25", "i"),

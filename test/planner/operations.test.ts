@@ -456,3 +456,17 @@ test("H22k: a resume waits for an earlier pause that may have the same jobs, and
   await cluster.finish(pause);
   assert.deepEqual([cluster.of(pause).done, cluster.paused().length], [50, 0]);
 });
+
+test("H22n: an operation rests after a step only while other work is waiting", async () => {
+  const cluster = new Cluster();
+  addJobs(cluster, 3 * limits.cancelledPerStepMax);
+  cluster.begin({ action: "cancel", select: {} });
+  const { runner } = cluster;
+  cluster.apply((await cluster.step()) ?? assert.fail());
+  const nowMs = cluster.nowMs + 1;
+  assert.deepEqual([runner.nextWakeMs(nowMs) > nowMs, runner.nextWakeMs(nowMs, true) > nowMs], [true, false]);
+  runner.tick(nowMs, NOON);
+  assert.equal(runner.isReady, false);
+  runner.tick(nowMs, NOON, true);
+  assert.equal(runner.isReady, true);
+});

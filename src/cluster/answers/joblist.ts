@@ -39,7 +39,7 @@ import { wholeDefinition, wholePast } from "../../jobs/views/bodies.ts";
 import { lookUp } from "./search/endedindex.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
 import { errorOfEnded, searchTable, type RowSearch } from "./search/error-search.ts";
-import { withStop } from "./search/stopped-jobs.ts";
+import { StoppedJobs, withStop } from "./search/stopped-jobs.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
@@ -51,8 +51,8 @@ export const AFTER_TABLE = `n:${2 ** 30}`;
 
 /** Receives the jobs that match. */
 export type JobSink = {
-  /** Returns "quick" if it read only columns, so that one step can take many jobs. */
-  readonly active: (job: number, search: RowSearch) => "quick" | void;
+  /** Returns "quick" if it read only columns, so that one step can take many jobs, or "later" to get the same job again. */
+  readonly active: (job: number, search: RowSearch) => "quick" | "later" | void;
   /** If absent, finished jobs aren't read. */
   readonly ended?: (view: JobView, row: Ended) => void;
   /** It looks at more of a finished job than its outline. A page always does. */
@@ -75,8 +75,10 @@ export class JobList {
   private readonly state: State;
   private readonly history: HistoryReader;
   private readonly cold: ColdPages;
+  private readonly stops: StoppedJobs;
 
-  constructor(state: State, history: HistoryReader, cold: ColdPages) {
+  constructor(state: State, history: HistoryReader, cold: ColdPages, monotonicMs: () => number = () => 0) {
+    this.stops = new StoppedJobs(state, history, monotonicMs);
     this.state = state;
     this.history = history;
     this.cold = cold;
@@ -85,7 +87,7 @@ export class JobList {
   one(jobId: string): JobView | undefined {
     const job = findJob(this.state, jobId);
     const ended = job === 0 ? findEnded(this.state, jobId) : undefined;
-    const view = job !== 0 ? withStop(this.state, this.history, job, this.show(job, true)) : ended && this.showEnded(ended, true);
+    const view = job !== 0 ? withStop(this.stops, this.state.clockMs, job, this.show(job, true)) : ended && this.showEnded(ended, true);
     const upstreams = view && upstreamsOf(this.state, job, view.spec);
     if (view === undefined) return undefined;
     const keptFromMs = this.state.historyFromDay * DAY_MS;
@@ -201,7 +203,7 @@ export class JobList {
   }
 
   rowThatFits(job: number, scan: JobScan, filter: JobFilter): JobView | undefined {
-    const view = job !== 0 && scan.mayFind && scan.next(job, job + 1) === job ? this.show(job) : undefined;
+    const view = job !== 0 && scan.isOfTable && scan.next(job, job + 1) === job ? this.show(job) : undefined;
     return view && isIn(view, filter) && hasTraits(view.spec, filter) && isFound(view, filter) ? view : undefined;
   }
 
@@ -218,14 +220,22 @@ export class JobList {
   private async inTable(read: Read, filter: JobFilter, seen: number, sink: JobSink): Promise<number> {
     const { state } = this;
     const search = searchTable(state, this.history, filter, seen + 1);
-    await read.run(() => {
-      for (let job = search.step(), until = job + QUICK_ROWS_PER_STEP; job !== 0; job = search.step()) {
+    let again: { readonly job: number; readonly generation: number | undefined } | undefined;
+    const step = (): boolean => {
+      const isThere = again !== undefined && state.jobs.pool.has(again.job) && state.jobs.generation[again.job] === again.generation;
+      const first = again === undefined ? search.step() : isThere ? again.job : 0;
+      again = undefined;
+      for (let job = first; job !== 0; job = search.step()) {
         const isUnsure = filter.namespaces !== undefined && !state.tellsSpace(state.classOf(job));
         if (isUnsure && !isIn({ spec: specOf(search.definitionOf(job)) }, filter)) break;
-        if (sink.active(job, search) !== "quick" || isUnsure || search.readsDefinitions || job >= until) break;
+        const pace = sink.active(job, search);
+        if (pace === "later") again = { job, generation: state.jobs.generation[job] };
+        if (pace !== "quick" || isUnsure || search.readsDefinitions || job >= first + QUICK_ROWS_PER_STEP) break;
       }
-      return search.isOver || isFull(sink);
-    });
+      return again === undefined && (search.isOver || isFull(sink));
+    };
+    do await read.run(step);
+    while (again !== undefined);
     return search.close();
   }
 

@@ -129,7 +129,7 @@ export class Queries {
     this.tables = tables;
     this.heldBack = new HeldBack(state, tables, this.slices, system);
     this.spaceCounts = new SpaceCounts(tables);
-    this.jobs = new JobList(state, history, cold);
+    this.jobs = new JobList(state, history, cold, () => system.monotonicMs());
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
     this.sortedRuns = new SortedRuns(system);
     this.executions = new ExecutionList(state, history, this.owners, new RunIndex({ state, history, cold, jobs: this.jobs }));

@@ -1,6 +1,6 @@
 // The leader's side of bulk operations: selects the jobs for each step and paces the steps. Progress is replicated.
-// (P1) Operations take turns, one step at a time. Each step is time-limited and followed by a pause, so even an operation on ten million
-//      jobs doesn't delay other runs.
+// (P1) Operations take turns, one short slice or step at a time. They rest after each for as long as other work is waiting, so even an
+//      operation on ten million jobs hardly delays other runs.
 // (P2) A lost step is harmless, because the operation's row records where to resume.
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
 
@@ -14,7 +14,7 @@ import { coldKeys } from "../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../jobs/dead-letters/table.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
-import { isAtLetters, type OperationFields, type OperationRow, type Selection } from "../../jobs/operations/table.ts";
+import { isAtLetters, type OperationRow, type Selection } from "../../jobs/operations/table.ts";
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
@@ -25,11 +25,13 @@ import type { ScheduleBook } from "../../planner/schedulebook.ts";
 import type { System } from "../../system.ts";
 import type { ColdPages } from "../answers/stores.ts";
 import { searchTable, type Records } from "../answers/search/error-search.ts";
+import { Allowance } from "../answers/search/allowance.ts";
 import { JobSelector } from "../answers/search/jobselector.ts";
 import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
 import { afterAction } from "../../jobs/schedules/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
+import { jobsPerStep, shareOfDefinition, shareOfStep } from "./step-size.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
 type PreparedStep = {
@@ -42,6 +44,8 @@ type PartialStep = {
   readonly at: string;
   readonly since: number;
   next: number;
+  /** How full the step is, from 0 to 1 (step-size.ts). */
+  share: number;
   readonly runs: JobRangeWriter;
   readonly jobs: number[];
   /** The jobs that this step deletes. */
@@ -51,19 +55,9 @@ type PartialStep = {
 type RunnerParts = { readonly state: State; readonly cold: ColdPages; readonly history?: Records; readonly diskPace?: DiskPace };
 type Initiator = { readonly rights: Rights; readonly since: number };
 
-const perStep: Readonly<Record<OperationFields["action"], number>> = {
-  pause: limits.pausedPerStepMax,
-  resume: limits.resumedPerStepMax,
-  cancel: limits.cancelledPerStepMax,
-  trigger: limits.triggeredPerStepMax,
-  redrive: limits.cancelledPerStepMax,
-  wake: limits.cancelledPerStepMax,
-  put_aside: limits.cancelledPerStepMax,
-  backfill: limits.triggeredPerStepMax,
-};
-/** A scan checks its deadline each time it has read this many rows, whether or not they matched. */
-const CHECK_EVERY = 64;
-const READING_MS = 5;
+type Gathering = { readonly operation: OperationRow; readonly partial: PartialStep; readonly selector: JobSelector; readonly max: number };
+
+const READING_MS = 1;
 
 export class OperationRunner {
   readonly stops: StoppedJobs;
@@ -72,6 +66,7 @@ export class OperationRunner {
   private readonly book: ScheduleBook;
   private readonly system: Pick<System, "monotonicMs">;
   private readonly failed: (error: unknown) => void;
+  private readonly allowance: Allowance;
   private gathered: PartialStep | undefined;
   private lot: PreparedStep | undefined;
   /** The highest cluster time that was used to compute the next step's due times. */
@@ -85,6 +80,7 @@ export class OperationRunner {
   /** The operation that ran last. */
   private last = 0;
   private restsUntilMs = 0;
+  private settledAtMs = Number.NEGATIVE_INFINITY;
   private lookedMs = 0;
   /** The time at which each rate-limited or blocked operation may continue. */
   private readonly waits = new Map<number, number>();
@@ -98,7 +94,8 @@ export class OperationRunner {
     failed: (error: unknown) => void,
   ) {
     this.state = state;
-    this.stops = new StoppedJobs(state, history);
+    this.stops = new StoppedJobs(state, history, () => system.monotonicMs());
+    this.allowance = new Allowance(() => system.monotonicMs());
     this.cold = cold;
     this.history = history;
     this.diskPace = diskPace;
@@ -115,7 +112,7 @@ export class OperationRunner {
     return this.state.operations.running === 0 && this.waits.size + this.movedBytes.size === 0;
   }
 
-  nextWakeMs(nowMs: number): number {
+  nextWakeMs(nowMs: number, isQuiet = false): number {
     const { operations } = this.state;
     if (operations.running === 0 || this.lot !== undefined) return Number.POSITIVE_INFINITY;
     if (this.isReading) return nowMs + READING_MS;
@@ -123,13 +120,15 @@ export class OperationRunner {
     for (const { number, endedAtMs } of operations.rows.values()) {
       if (endedAtMs === 0) atMs = Math.min(atMs, this.waits.get(number) ?? 0);
     }
-    return Math.max(atMs, this.restsUntilMs);
+    return isQuiet ? atMs : Math.max(atMs, this.restsUntilMs);
   }
 
-  /** Called on every leader tick while the clock is trusted. `clockMs` is the cluster's time. */
-  tick(nowMs: number, clockMs: number): void {
+  /** Called on every leader tick while the clock is trusted. `clockMs` is the cluster's time. `isQuiet` ends a rest (P1). */
+  tick(nowMs: number, clockMs: number, isQuiet = false): void {
     this.forgetEnded();
-    if (this.state.operations.running === 0 || this.lot !== undefined || this.isReading || nowMs < this.restsUntilMs) return;
+    if (this.state.operations.running === 0 || this.lot !== undefined || this.isReading) return;
+    // The requests that arrived while a step was applied are read only after that turn, so it can't tell whether it is quiet.
+    if (nowMs < (isQuiet ? this.settledAtMs : this.restsUntilMs)) return;
     const operation = this.nextOne(nowMs);
     if (operation === undefined) return;
     this.last = operation.number;
@@ -177,16 +176,23 @@ export class OperationRunner {
     const { dueAtMs } = this.state.jobs;
     const settled: Command[] = [];
     const after = action && afterAction(this.state, action);
+    const isOver = this.beginSlice();
     let bytes = 0;
-    for (let i = 0; i < jobs.length && bytes < limits.stepMaxBytes; i++) {
+    for (let i = 0; i < jobs.length; i++) {
       const dueMs = dueAtMs[jobs[i] as number] as number;
       if ((dueMs === 0 && !this.state.everyNode.isParent(jobs[i] as number)) || dueMs > clockMs) continue;
       const items = settleItems(this.state, this.book, jobs[i] as number, clockMs, servedSinceMs, after);
       if (items === undefined) continue;
       bytes += items.length;
       settled.push({ kind: "plan", items });
+      if (bytes >= limits.stepRecordsMaxBytes || isOver()) break;
     }
-    return [...settled, isResuming ? { ...command, items: refreshResumeStep(this.state, command.items, clockMs) } : command];
+    return [...settled, isResuming ? refreshResumeStep(this.state, command, clockMs, isOver) : command];
+  }
+
+  private beginSlice(): () => boolean {
+    const untilMs = this.system.monotonicMs() + limits.operationSliceMs;
+    return () => this.system.monotonicMs() >= untilMs;
   }
 
   /** Called when the step's entry has been applied or lost (P2). */
@@ -196,6 +202,7 @@ export class OperationRunner {
     this.isSent = false;
     if (lot === undefined) return;
     const nowMs = this.system.monotonicMs();
+    this.settledAtMs = nowMs;
     this.restsUntilMs = nowMs + pauseAfterMs(this.lookedMs + appliedInMs);
     const { number } = lot.command;
     const operation = state.operations.rows.get(number);
@@ -242,9 +249,9 @@ export class OperationRunner {
   }
 
   /** Returns the maximum number of jobs in a step. With a rate limit, a step holds at most a tenth of a second's worth of jobs. */
-  private mostOf({ action, isDry, rate = Number.POSITIVE_INFINITY }: OperationRow): number {
-    const max = isDry === true ? limits.countedPerStepMax : perStep[action];
-    return Math.min(max, Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
+  private mostOf(operation: OperationRow): number {
+    const { rate = Number.POSITIVE_INFINITY } = operation;
+    return Math.min(jobsPerStep(operation), Math.max(1, Math.floor(rate / limits.operationStepsPerSecond)));
   }
 
   /** Continues collecting jobs for the next step. Returns undefined until the step is full, the scan ends or enough time passes. */
@@ -252,16 +259,17 @@ export class OperationRunner {
     const { number, at } = operation;
     const isSame = this.gathered?.number === number && this.gathered.at === at && this.gathered.since === initiator.since;
     const fresh = { number, at, since: initiator.since, next: Number(at), runs: new JobRangeWriter(), jobs: [], sinceMs: nowMs };
-    const partial = isSame ? (this.gathered as PartialStep) : { ...fresh, deleted: new Set<number>() };
+    const partial = isSame ? (this.gathered as PartialStep) : { ...fresh, share: 0, deleted: new Set<number>() };
     const sample = movesPayloads(operation) ? (partial.jobs[0] ?? this.state.jobs.pool.nextUsed(partial.next)) : 0;
     const fitting = sample !== 0 && this.state.jobs.pool.has(sample) ? jobsPerEntry(this.state, sample, this.diskPace) : Infinity;
     const max = Math.min(this.mostOf(operation), fitting);
-    const isOver = this.gather(partial, operation, initiator.rights, max, nowMs + limits.operationSliceMs, clockMs);
+    const selector = new JobSelector(this.state, operation, initiator.rights, this.allowance);
+    const gathering = { operation, partial, selector, max };
+    const isOver = this.gather(gathering, nowMs + limits.operationSliceMs, clockMs);
     const { runs, jobs, next, sinceMs } = partial;
-    const isFull = runs.count >= max || runs.bytes >= limits.stepMaxBytes;
     const waitsMs = runs.count === 0 ? limits.operationQuietMs : limits.operationWaitMs;
     this.gathered = partial;
-    if (!isOver && !isFull && nowMs - sinceMs < waitsMs) return undefined;
+    if (!isOver && !isFull(gathering) && nowMs - sinceMs < waitsMs) return undefined;
     this.gathered = undefined;
     const bytesOf = (job: number): number => (this.state.jobs.has(job, jobFlags.used) ? definitionOf(this.state, job).specJson.length : 0);
     this.noteMoved(operation, () => jobs.reduce((sum, job) => sum + bytesOf(job), 0));
@@ -270,68 +278,75 @@ export class OperationRunner {
     return { command: step, jobs, count };
   }
 
-  /** Adds matching jobs to `partial`. Returns whether the scan reached its end. */
-  private gather(partial: PartialStep, operation: OperationRow, rights: Rights, max: number, untilMs: number, clockMs: number): boolean {
-    const { state } = this;
-    const { runs, jobs } = partial;
-    const selector = new JobSelector(state, operation, rights);
+  /** Adds matching jobs to the step. Returns whether the scan reached its end. */
+  private gather(gathering: Gathering, untilMs: number, clockMs: number): boolean {
+    const { operation, partial, selector } = gathering;
     if (selector.filter.namespaces?.length === 0) return true;
-    const search = searchTable(state, this.history, selector.filter, partial.next);
-    const resumed = new ResumedDue(state, clockMs);
-    const isDeleting = operation.action === "cancel" && operation.isDry !== true;
+    const search = searchTable(this.state, this.history, selector.filter, partial.next);
+    const resumed = new ResumedDue(this.state, clockMs);
     let isOver = false;
-    for (let checkAt = partial.next + CHECK_EVERY; !isOver && runs.count < max && runs.bytes < limits.stepMaxBytes;) {
+    while (!isOver && !isFull(gathering)) {
       const job = search.step();
       isOver = search.isOver || job >= operation.end;
-      if (job !== 0 && job < operation.end && !partial.deleted.has(job) && selector.fits(job)) {
-        const isForbidden = !selector.mayChange(job);
-        if (isDeleting && !isForbidden && !this.addRelatives(partial, selector, job, max)) {
-          search.close();
-          partial.next = job;
-          return false;
-        }
-        const dueMs = operation.action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
-        const isKept = operation.isDry === true && selector.isKeptForFollowers(job);
-        runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
-        if (!isForbidden && operation.isDry !== true && operation.action !== "wake") jobs.push(job);
-        if (isDeleting) partial.deleted.add(job);
+      const isWanted = job !== 0 && job < operation.end && !partial.deleted.has(job) && selector.fits(job);
+      if (isWanted && this.allowance.ask(untilMs, () => this.add(gathering, job, resumed)) !== true) {
+        search.close();
+        partial.next = job;
+        return false;
       }
-      // Check the deadline right away if this iteration was slow, meaning that it found no match or had to search text.
-      const wasLong = job === 0 || selector.filter.search !== undefined;
-      if (job < checkAt && !wasLong) continue;
       if (this.system.monotonicMs() >= untilMs) break;
-      checkAt = job + CHECK_EVERY;
     }
     partial.next = search.close() + 1;
     return isOver;
+  }
+
+  /** Returns false if the job must wait for the next step. */
+  private add(gathering: Gathering, job: number, resumed: ResumedDue): boolean {
+    const { state } = this;
+    const { operation, partial, selector } = gathering;
+    const { action, isDry } = operation;
+    const isForbidden = !selector.mayChange(job);
+    const isDeleting = action === "cancel" && isDry !== true;
+    if (isDeleting && !isForbidden && !this.addRelatives(gathering, job)) return false;
+    const dueMs = action === "resume" && !isForbidden ? resumed.of({ job }) : 0;
+    const isKept = isDry === true && selector.isKeptForFollowers(job);
+    partial.runs.add(job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, isKept ? 1 : dueMs, isForbidden);
+    if (!isForbidden) partial.share += shareOfStep(state, operation, job);
+    // Its refusal names some of its dependents, from their definitions.
+    if (isKept) partial.share += shareOfDefinition(0);
+    if (!isForbidden && isDry !== true && action !== "wake") partial.jobs.push(job);
+    if (isDeleting) partial.deleted.add(job);
+    return true;
   }
 
   /**
    * Adds the selected jobs that must be deleted before this one: its ancestors, which would take its end for a failure (H44), and the
    * dependents of each (H33). Returns false if dependents have filled the step.
    */
-  private addRelatives(partial: PartialStep, selector: JobSelector, job: number, max: number): boolean {
+  private addRelatives(gathering: Gathering, job: number): boolean {
+    const { partial, selector, max } = gathering;
     const { runs, deleted } = partial;
     const { deletionOrder: order } = selector;
     const isChild = this.state.ties.has(job, "parent");
     for (const each of isChild ? [...selector.deletedAncestors(job), job] : [job]) {
       if (deleted.has(each)) continue;
       if (order !== undefined && this.state.jobs.has(each, jobFlags.followed)) {
-        this.addAhead(partial, job, order.dependentsOf(each, max - runs.count, deleted) ?? []);
-        if (runs.count >= max) return false;
+        for (const dependent of order.dependentsOf(each, max - runs.count, deleted) ?? []) {
+          if (!isFull(gathering)) this.addAhead(gathering, job, dependent);
+        }
+        if (isFull(gathering)) return false;
       }
-      if (each !== job) this.addAhead(partial, job, [each]);
+      if (each !== job) this.addAhead(gathering, job, each);
     }
     return true;
   }
 
-  private addAhead({ runs, jobs, deleted }: PartialStep, root: number, relatives: readonly number[]): void {
+  private addAhead({ operation, partial }: Gathering, root: number, job: number): void {
     const { generation, revision } = this.state.jobs;
-    for (const job of relatives) {
-      runs.add(job, generation[job] as number, revision[job] as number, root, false);
-      jobs.push(job);
-      deleted.add(job);
-    }
+    partial.runs.add(job, generation[job] as number, revision[job] as number, root, false);
+    partial.share += shareOfStep(this.state, operation, job);
+    partial.jobs.push(job);
+    partial.deleted.add(job);
   }
 
   /** Prepares a step with as many backfill runs as the concurrency limit allows. */
@@ -368,27 +383,37 @@ export class OperationRunner {
     isLastPage: boolean,
   ): PreparedStep {
     const { number, at } = operation;
-    const selector = new JobSelector(this.state, operation, initiator.rights);
+    const selector = new JobSelector(this.state, operation, initiator.rights, this.allowance);
+    const beganMs = this.system.monotonicMs();
+    const untilMs = beganMs + limits.operationSliceMs;
     const letters: RedriveStepItem[] = [];
     let [next, left] = [at, Math.min(this.mostOf(operation), limits.cancelledPerStepMax)];
     const bytesMax = movesPayloads(operation) ? bytesPerEntry(this.diskPace) : Infinity;
-    let [scanned, bytes] = [0, 0];
-    for (; scanned < rows.length && left > 0 && bytes < bytesMax; scanned++) {
+    let [scanned, bytes, share] = [0, 0, 0];
+    for (; scanned < rows.length && left > 0 && bytes < bytesMax && share < 1; scanned++) {
+      if (scanned > 0 && this.system.monotonicMs() >= untilMs) break;
       const [key, value] = rows[scanned] as (typeof rows)[number];
-      const row = decodeDeadLetter(value);
-      next = key.slice(coldKeys.deadLetter("").length);
-      if (!selector.mayFit(row)) continue;
-      left--;
-      const letter = selector.letter(next, row);
+      const [jobId, row] = [key.slice(coldKeys.deadLetter("").length), decodeDeadLetter(value)];
+      const mayFit = selector.mayFit(row);
+      const letter = mayFit ? this.allowance.ask(untilMs, () => selector.letter(jobId, row)) : undefined;
+      if (letter === "later") break;
+      next = jobId;
+      if (mayFit) left--;
       if (letter === undefined) continue;
       letters.push(letter);
       bytes += letter.specBytes;
+      share += shareOfDefinition(letter.specBytes);
     }
+    this.lookedMs = this.system.monotonicMs() - beganMs;
     this.noteMoved(operation, () => bytes);
     this.letterRows = Math.min(limits.pageMax, Math.max(limits.cancelledPerStepMax, left > 0 ? 4 * scanned : scanned));
     const [items, isLast] = [encodeLetters(letters), isLastPage && scanned === rows.length];
     return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };
   }
+}
+
+function isFull({ partial: { runs, share }, max }: Gathering): boolean {
+  return runs.count >= max || share >= 1 || runs.bytes >= limits.stepMaxBytes;
 }
 
 /** These write each job's payload again (H49). */

@@ -107,6 +107,7 @@ export function layRow(state: State, job: number, row: NewRow): void {
   jobs.class[job] = row.class;
   jobs.schedule[job] = row.schedule;
   jobs.ids.add(job);
+  state.operations.noteCreated(job, state.clockMs);
   state.armJob(job);
   jobs.rows.touch(job);
 }

@@ -4,6 +4,7 @@
 // (O2) Pause and resume operations are kept as long as the run history, because only they explain the gap in a paused job's runs.
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
+import { sparseColumn } from "../../base/sparse.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "../tables/cold.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
@@ -121,6 +122,8 @@ export type OperationRow = OperationFields & {
   readonly reason?: string | undefined;
 };
 
+const COHORTS = 255;
+
 export class Operations {
   readonly rows = new Map<number, OperationRow>();
   running = 0;
@@ -128,9 +131,30 @@ export class Operations {
   changed = 0;
   refused = 0;
   private readonly cold: ColdRows;
+  /** Not replicated. Each cancellation or pause begins a cohort, which has the jobs created after it and so none of its own (H22m). */
+  private readonly cohorts: Uint8Array;
+  private cohort = 0;
+  private stopping = 0;
+  private stoppedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(cold: ColdRows) {
+  constructor(cold: ColdRows, jobRows: number) {
     this.cold = cold;
+    this.cohorts = sparseColumn<Uint8Array>(Uint8Array, jobRows);
+  }
+
+  hasCohorts(clockMs: number): boolean {
+    return this.stopping > 0 || Math.abs(clockMs - this.stoppedAtMs) < limits.cohortMs;
+  }
+
+  /** A column that isn't written takes no memory. */
+  noteCreated(job: number, clockMs: number): void {
+    const cohort = this.hasCohorts(clockMs) ? this.cohort : 0;
+    if (this.cohorts[job] !== cohort) this.cohorts[job] = cohort;
+  }
+
+  /** Returns 0 for none. It only tells the leader where a run waits, and is no proof of the job's age. */
+  cohortOf(job: number, clockMs: number): number {
+    return this.hasCohorts(clockMs) ? (this.cohorts[job] as number) : 0;
   }
 
   /** The number for a new operation: at least the log index, and higher than any existing number. */
@@ -149,8 +173,13 @@ export class Operations {
 
   private lay(operation: OperationRow): void {
     const before = this.rows.get(operation.number);
-    this.running += Number(operation.endedAtMs === 0) - Number(before?.endedAtMs === 0);
+    const opened = Number(operation.endedAtMs === 0) - Number(before?.endedAtMs === 0);
+    this.running += opened;
     this.rows.set(operation.number, operation);
+    if (!stopsJobs(operation)) return;
+    this.stopping += opened;
+    if (opened > 0) this.cohort = (this.cohort % COHORTS) + 1;
+    if (opened < 0) this.stoppedAtMs = operation.endedAtMs;
   }
 
   /** Drops expired operations (O2), and the oldest finished ones if there are too many. `keptFromMs` is where history begins. */

@@ -23,6 +23,11 @@ export function byLabels([label, ...moreLabels]: readonly LabelTerm[]): ByLabels
   return { ...(label && { label }), ...(moreLabels.length > 0 && { moreLabels }) };
 }
 
+/** The inverse of `byLabels`. */
+export function labelsIn({ label, moreLabels = [] }: ByLabels): LabelTerm[] {
+  return label === undefined ? [] : [label, ...moreLabels];
+}
+
 /** Lists, counts and bulk operations all match labels with this. */
 export function hasLabels(labels: Readonly<Record<string, string>>, { label, moreLabels }: ByLabels): boolean {
   const has = ({ key, value }: LabelTerm): boolean => Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
@@ -47,7 +52,7 @@ export type JobFilter = {
   readonly namespaces?: readonly string[] | undefined;
   /** What their ids begin with. */
   readonly prefix?: string | undefined;
-  /** The labels that they have, from `byLabels`. Indexes are searched for the first. */
+  /** The labels that they have, from `byLabels`. */
   readonly label?: LabelTerm | undefined;
   readonly moreLabels?: readonly LabelTerm[] | undefined;
   readonly owner?: string | undefined;

@@ -1,12 +1,13 @@
 // Owns: which rows of the job table a listing is about: what a filter means for a row, and the loop that looks for such rows. Who asks,
 // how many rows at a time and how they are shown is the business of src/cluster.
-// (N1) Every row that fits is found: the classes that fit are worked out anew when the classes in use have changed.
+// (N1) Every row that fits is found: what is known of classes is forgotten when the classes in use have changed.
 //
 // The loop is plain and reads columns: over ten million rows a call per row, which asked for class and status as objects, took 22 to 33 ns
 // a row, and this takes 2 to 6, most of it for memory. So a filter that fits nothing costs the whole table 20 to 60 ms of the processor.
 
 import { awaitsResume } from "../apply/admission.ts";
 import { endings } from "../history.ts";
+import type { ShardClass } from "../tables/classes.ts";
 import { ENDING_MASK, endingBits, jobFlags } from "../tables/jobtable.ts";
 import { liveState } from "../tables/livetable.ts";
 import type { State } from "../state.ts";
@@ -22,6 +23,8 @@ export const liveStatesOf: ReadonlyMap<string, number> = new Map([
   ["cancelling", 1 << liveState.cancelling],
 ]);
 const ANY = -1;
+/** Up to this many classes are all looked at before a scan, which may then be needless. */
+const FEW_CLASSES = 256;
 
 /** One that has failed stays in the table while others wait for it to be redriven. */
 function mayBeHeld(status: string | undefined): status is "failed" | "unknown" {
@@ -40,8 +43,9 @@ export class JobScan {
   private readonly bits: number;
   /** States of the newest execution of a one-shot that fit, as bits; "none" for every other job. */
   private readonly newest: number;
-  /** By class: 1 where it fits; of which classes this was worked out (N1). */
-  private classes: Uint8Array = new Uint8Array(0);
+  /** The classes that rows have had, as `2 * class + fits`, by their lowest bits. It grows only with use (N1). */
+  private verdicts = new Uint32Array(0);
+  private misses = 0;
   private classesSeen = -1;
 
   constructor(state: State, filter: JobFilter) {
@@ -72,13 +76,18 @@ export class JobScan {
     return [status, wanted, lastStatus, startFromMs, startToMs].every((asked) => asked === undefined);
   }
 
-  /** False when no row fits, whatever rows there are. */
-  get mayFind(): boolean {
+  /** Whether a job in the table can have the wanted status. */
+  get isOfTable(): boolean {
     const { status } = this.filter;
     const isInTable = status === undefined || status === "scheduled" || status === "waiting" || status === "paused";
-    if (!isInTable && !liveStatesOf.has(status) && !mayBeHeld(status)) return false;
-    this.workOutClasses();
-    return !this.isOfClasses || this.classes.includes(1);
+    return isInTable || liveStatesOf.has(status) || mayBeHeld(status);
+  }
+
+  /** False when no row fits, whatever rows there are. */
+  get mayFind(): boolean {
+    if (!this.isOfTable) return false;
+    const { classes } = this.state;
+    return !this.isOfClasses || classes.end > FEW_CLASSES || classes.fitting((shared) => this.hasClass(shared)).includes(1);
   }
 
   /** The first row from `from` on that is worth a look, `end` if there is none before it. */
@@ -89,9 +98,8 @@ export class JobScan {
 
   /** The first row in [from, end) that fits, `end` if there is none. */
   next(from: number, end: number): number {
-    this.workOutClasses();
-    const { mask, bits, newest, classes } = this;
-    const { isOfClasses } = this;
+    const { mask, bits, newest, isOfClasses } = this;
+    if (isOfClasses && this.classesSeen !== this.state.classes.changes) this.forgetClasses(16);
     const { startFromMs = 0, startToMs = Number.POSITIVE_INFINITY, countedAs: wanted } = this.filter;
     const nowMs = Math.max(this.state.clockMs, this.filter.nowMs ?? 0);
     const { flags, class: classOf, dueAtMs, lastAtMs, liveHead } = this.state.jobs;
@@ -100,7 +108,7 @@ export class JobScan {
     for (let job = from; job < end; job++) {
       const has = flags[job] as number;
       if ((has & mask) !== bits) continue;
-      if (isOfClasses && classes[classOf[job] as number] !== 1) continue;
+      if (isOfClasses && !this.fitsClass(classOf[job] as number)) continue;
       if (!isAnyTime) {
         const dueMs = dueAtMs[job] as number;
         const startMs = dueMs === 0 ? (lastAtMs[job] as number) : dueMs;
@@ -120,16 +128,26 @@ export class JobScan {
     return jobType !== undefined || queue !== undefined || namespaces !== undefined;
   }
 
-  private workOutClasses(): void {
+  private forgetClasses(room: number): void {
+    this.classesSeen = this.state.classes.changes;
+    this.verdicts = new Uint32Array(room);
+    this.misses = 0;
+  }
+
+  private fitsClass(ref: number): boolean {
+    const known = this.verdicts[ref & (this.verdicts.length - 1)] as number;
+    if (known >>> 1 === ref) return (known & 1) === 1;
+    if (++this.misses > this.verdicts.length) this.forgetClasses(4 * this.verdicts.length);
+    const fits = this.hasClass(this.state.classes.value(ref));
+    this.verdicts[ref & (this.verdicts.length - 1)] = 2 * ref + Number(fits);
+    return fits;
+  }
+
+  private hasClass({ spec, queue, space }: ShardClass): boolean {
     const { jobType, queue: name, namespaces } = this.filter;
-    const { classes } = this.state;
-    if (!this.isOfClasses || this.classesSeen === classes.changes) return;
-    this.classesSeen = classes.changes;
-    this.classes = classes.fitting(({ spec, queue, space }) => {
-      // Whoever shows a job looks again.
-      const isUnsure = this.state.hasFirstJobs && spec.namespace === undefined;
-      const isIn = namespaces === undefined || isUnsure || namespaces.includes(space.name);
-      return isIn && (jobType === undefined || spec.jobType === jobType) && (name === undefined || queue.name === name);
-    });
+    if ((jobType !== undefined && spec.jobType !== jobType) || (name !== undefined && queue.name !== name)) return false;
+    // Whoever shows a job looks again.
+    const isUnsure = this.state.hasFirstJobs && spec.namespace === undefined;
+    return namespaces === undefined || isUnsure || namespaces.includes(space.name);
   }
 }

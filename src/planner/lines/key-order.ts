@@ -10,6 +10,7 @@ import { limits } from "../../limits.ts";
 import { jobOf } from "./line-index.ts";
 import { Line, type RunLine } from "./line.ts";
 import type { Lines } from "./lines.ts";
+import type { Withheld } from "./withheld.ts";
 import type { Pools } from "../placement/pools.ts";
 import { add } from "../placement/reserved.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
@@ -21,8 +22,7 @@ export class KeyOrder {
   private readonly state: State;
   private readonly lines: Lines;
   private readonly pools: Pools;
-  /** Whether a cancellation or pause is about to reach the job. */
-  private readonly isStopped: (job: number) => boolean;
+  private readonly withheld: Withheld;
   /** The keys of items in flight that don't start a run. Such a run is on its way to being queued, and is in no line meanwhile. */
   private readonly keyOfItem = new Map<number, KeyId>();
   private readonly inFlight = new Map<KeyId, number>();
@@ -30,11 +30,11 @@ export class KeyOrder {
   /** For each order, since when it has held back a run whose key was free. Forgetting one only prolongs that wait. */
   private readonly heldSinceMs = new Map<string, number>();
 
-  constructor(state: State, lines: Lines, pools: Pools, isStopped: (job: number) => boolean) {
+  constructor(state: State, lines: Lines, pools: Pools, withheld: Withheld) {
     this.state = state;
     this.lines = lines;
     this.pools = pools;
-    this.isStopped = isStopped;
+    this.withheld = withheld;
     this.stalls = new Stalls(state.nodes);
   }
 
@@ -78,7 +78,9 @@ export class KeyOrder {
       return true;
     }
     if (line.first !== first) return true;
-    if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts) && !this.awaitsRetry(line, competes)) return false;
+    const isWithheld = (item: number): boolean => this.withheld.takesEarlier(item);
+    if (!this.inFlight.has(line.key as KeyId) && !lines.hasEarlier(line, counts, isWithheld) && !this.awaitsRetry(line, competes))
+      return false;
     if (this.heldSinceMs.size >= HELD_KEYS_MAX) this.heldSinceMs.clear();
     if (heldSinceMs === undefined) this.heldSinceMs.set(orderOf(line), nowMs);
     // It couldn't use a node that it has reserved.
@@ -93,7 +95,7 @@ export class KeyOrder {
     if (state.keptPlaces.withKey(line.key).size === 0) return false;
     const item = lines.head(line);
     return retriesAhead(state, jobOf(state, item), lines.waitingSinceMs(item)).some((slot) => {
-      if (this.isStopped(state.live.job[slot] as number)) return false;
+      if (typeof this.withheld.stopOf(state.live.job[slot] as number) === "object") return false;
       const list = lines.listOf(state.itemOfLive(slot));
       return list === undefined || (list instanceof Line && competes(list));
     });

@@ -3,7 +3,8 @@
 //      separate line. Otherwise it would be proposed for nodes where it doesn't fit, or be stuck behind larger runs.
 //      Runs with steps or required abilities have their own lines too, because only some workers take them. So do alerts,
 //      which can start while the jobs before them find no slot (H58), and last attempts that avoid some nodes (H57g).
-//      So do the runs of a target that has enough unanswered requests (H58).
+//      So do the runs of a target that has enough unanswered requests (H58), and the jobs that were created during a cancellation or
+//      pause, which would otherwise be behind all that it selects (H22m).
 
 import type { ClassSpec } from "../../definition/spec.ts";
 import { needsOf, requiredAbilities } from "../../jobs/apply/admission.ts";
@@ -49,17 +50,19 @@ export class LineIndex {
     if (mayUseSpareSlot(state, job, own)) return this.pinnedLine(slot, shared, { ...own, mayUseSpareSlot: true }, job);
     if (target !== undefined) return this.pinnedLine(slot, shared, { ...own, target }, job);
     const avoided = state.failedNodes.avoidedBy(slot);
+    const cohort = state.operations.cohortOf(job, state.clockMs);
     const [abilities, runIs] = [requiredAbilities(state, slot), state.live.kindOf(slot)];
     if (avoided !== undefined) {
       const isUsual = !isPinned && runIs === runKind.plain && abilities === 0 && state.live.attempt[slot] !== 0;
-      return isUsual ? this.cachedLine(slot, shared, avoided.join()) : this.pinnedLine(slot, shared, own);
+      return isUsual && cohort === 0 ? this.cachedLine(slot, shared, avoided.join()) : this.pinnedLine(slot, shared, own);
     }
-    if (!isPinned && runIs === runKind.durable) return this.cachedLine(slot, shared, abilities);
+    if (!isPinned && runIs === runKind.durable) return this.cachedLine(slot, shared, cohort === 0 ? abilities : `${cohort} ${abilities}`);
     if (abilities !== 0 || state.live.needsSteps(slot)) return this.pinnedLine(slot, shared, own);
     if (isPinned && !sameNeeds(own, shared.spec)) return this.pinnedLine(slot, shared, own);
     const needsRunRoom = needsRoomForRun(state, job, slot);
     const place = 3 * (state.jobs.class[job] as number) + (slot === 0 ? Number(needsRunRoom) : 2);
     const kind = kindOf(state, job, slot);
+    if (cohort !== 0) return this.cachedLine(slot, shared, `${cohort} ${kind} ${place}`, job);
     const byClass = this.byClass[kind] as Line[];
     const known = byClass[place];
     if (known !== undefined && known.shared === shared) return known;
@@ -81,15 +84,15 @@ export class LineIndex {
   }
 
   /**
-   * Returns the line for a class's runs that use steps or avoid nodes. The line is cached, because a million of them can be due at once.
-   * Building `pinnedLine`'s lookup key for each of them would delay all other runs.
+   * Returns the line for a class's runs that use steps, avoid nodes or have a cohort. It is cached, because a million of them can be due at
+   * once. Building `pinnedLine`'s lookup key for each of them would delay all other runs.
    */
-  private cachedLine(slot: number, shared: ShardClass, variant: number | string): Line {
+  private cachedLine(slot: number, shared: ShardClass, variant: number | string, job?: number): Line {
     const lines = this.cached.getOrInsertComputed(shared, () => new Map());
     const known = lines.get(variant);
     if (known !== undefined && known.count > 0) return known;
     if (lines.size >= CACHED_LINES_MAX) lines.clear();
-    const line = this.pinnedLine(slot, shared, shared.spec);
+    const line = this.pinnedLine(slot, shared, shared.spec, job);
     lines.set(variant, line);
     return line;
   }
@@ -107,7 +110,8 @@ export class LineIndex {
     const needsRunRoom = needsRoomForRun(this.state, job, slot);
     const where = placement === shared.spec.placement ? "" : JSON.stringify(placement);
     const [kind, avoided] = [kindOf(this.state, job, slot), this.state.failedNodes.avoidedBy(slot)];
-    const nodes = `${needsSteps} ${abilities} ${isUntrusted} ${size} ${avoided?.join()} ${where}`;
+    const cohort = this.state.operations.cohortOf(job, this.state.clockMs);
+    const nodes = `${cohort} ${needsSteps} ${abilities} ${isUntrusted} ${size} ${avoided?.join()} ${where}`;
     const name = `${jobs.class[job]} ${jobType} ${namespace} ${kind} ${slot === 0} ${needsRoom} ${needsRunRoom} ${nodes} ${target}`;
     const known = this.pinned.get(name);
     if (known !== undefined && known.shared === shared) return known;

@@ -44,6 +44,8 @@ export class Lines {
   private fairnessChanges: number;
   private nowMs = 0;
   private splitsLeft = 0;
+  private keyRowsLeft = 0;
+  private dropsLeft = 0;
   private joined = 0;
   /** The lines whose backlogs may have runs that keep their key's order. */
   private readonly backlogged = new Set<Line>();
@@ -131,7 +133,8 @@ export class Lines {
   }
 
   /** Takes the runs that go before the line's first one out of the backlogs. Returns false if they are too many for this plan. */
-  splitBefore({ first }: RunLine, counts: (line: Line) => boolean): boolean {
+  splitBefore({ first, key }: RunLine, counts: (line: Line) => boolean): boolean {
+    if (this.isBehindStopped(first) && this.splitKey(key as KeyId)) return true;
     const rank = this.keyLines.heaps.rankAt(first);
     for (const line of this.backlogged) {
       if (line.backlog.first === 0) this.backlogged.delete(line);
@@ -145,13 +148,53 @@ export class Lines {
     return true;
   }
 
-  /** Whether another line has a run with this key that goes first. */
-  hasEarlier({ first, key }: RunLine, counts: (line: Line) => boolean): boolean {
+  /** Whether the run is new since a cancellation or pause began, and another line has a long backlog (H22m). */
+  private isBehindStopped(place: number): boolean {
+    const { operations, clockMs } = this.state;
+    if (operations.cohortOf(jobOf(this.state, this.places.item[place] as number), clockMs) === 0) return false;
+    const isLong = ({ id, backlog, count }: Line): boolean =>
+      backlog.first !== 0 && count > limits.openKeyLinesMax && id !== this.places.line[place];
+    return this.backlogged.values().some(isLong);
+  }
+
+  /** Takes only this key's runs out of the backlogs, which it finds through the job table. Returns false if that would take too long. */
+  private splitKey(key: KeyId): boolean {
+    const { jobs, live, keys } = this.state;
+    const { end } = jobs.pool;
+    if (this.keyRowsLeft <= 0 || end > planLimits.keyRowsMax || keys.interned > 0) return false;
+    this.keyRowsLeft -= end;
+    let left: number = planLimits.keyJobs;
+    for (let job = keys.firstRowWith(key, 1, end); job !== 0; job = keys.firstRowWith(key, job + 1, end)) {
+      left -= 1 + (jobs.liveCount[job] as number);
+      // Without an arrival number, only its place in the backlog ranks a run.
+      if (left < 0 || keys.arrivals[job] === 0) return false;
+      this.splitOut(job);
+      for (let slot = jobs.liveHead[job] as number; slot !== 0; slot = live.nextOfJob[slot] as number)
+        this.splitOut(this.state.itemOfLive(slot));
+    }
+    return true;
+  }
+
+  private splitOut(item: number): void {
+    const [line, place] = [this.listOf(item), this.places.of(item)];
+    if (!(line instanceof Line) || !line.shared.hasKey || this.keyLines.rowOf[place] !== 0 || !this.keepsOrder(item)) return;
+    this.leaveFrom(place);
+    this.enter(item, true, line.needs.target);
+  }
+
+  /** Whether another line has a run with this key that goes first. The runs that `isWithheld` accepts leave their lines. */
+  hasEarlier({ first, key }: RunLine, counts: (line: Line) => boolean, isWithheld: (item: number) => boolean): boolean {
     const { keyLines: rows } = this;
+    const isEarlier = (place: number): boolean => ranksBefore(rows.heaps.rankAt(place), rows.heaps.rankAt(first));
     return rows.allOf(key as KeyId).some((row) => {
-      let place = 0;
-      while ((place = rows.first[row] as number) !== 0 && !this.isDue(this.places.item[place] as number)) this.leaveFrom(place);
-      return place !== 0 && ranksBefore(rows.heaps.rankAt(place), rows.heaps.rankAt(first)) && counts(rows.lineOf(row));
+      for (let place = rows.first[row] as number; place !== 0; place = rows.first[row] as number) {
+        const item = this.places.item[place] as number;
+        if (this.isDue(item) && !(isEarlier(place) && counts(rows.lineOf(row)))) return false;
+        if (this.dropsLeft <= 0 || (this.isDue(item) && !isWithheld(item))) return true;
+        this.dropsLeft--;
+        this.leaveFrom(place);
+      }
+      return false;
     });
   }
 
@@ -269,11 +312,24 @@ export class Lines {
    * did.
    */
   fallsBack(line: RunLine): boolean {
-    const whole = line instanceof KeyLine ? line.whole : (line as Line);
+    const whole = this.wholeOf(line);
     if (this.turnOf(line) <= whole.turnMs) return false;
     if (line instanceof KeyLine) this.reorder(line.row);
     this.placed(whole);
     return true;
+  }
+
+  wholeOf(line: RunLine): Line {
+    return line instanceof KeyLine ? line.whole : (line as Line);
+  }
+
+  /** Lets the other lines of its flow go first, until `rejoin` or until its first run changes. */
+  stepAside(line: Line): void {
+    this.shares.removed(line);
+  }
+
+  rejoin(line: Line): void {
+    if (line.count > 0) this.placed(line, true);
   }
 
   private rowTurn(row: number): number {
@@ -396,7 +452,8 @@ export class Lines {
   /** Called at the start of each plan. Returns false if some key lines that can start a run are still throttled. */
   begin(nowMs: number): boolean {
     this.nowMs = nowMs;
-    this.splitsLeft = planLimits.splits;
+    this.splitsLeft = this.dropsLeft = planLimits.splits;
+    this.keyRowsLeft = planLimits.keyRows;
     if (this.fairnessChanges !== this.state.groups.fairnessChanges) this.followFairness();
     const { madeKeyLines: rows } = this;
     const { keys } = this.state;

@@ -1,6 +1,7 @@
 // Looks up finished jobs in the index of each segment, by label, owner, type, queue or namespace. Lists are in id order, and the index is
 // in order of time. So a few matches are read and sorted, but for many it is cheaper to go through the rows until a page fills.
 
+import { GROUP_LABEL } from "../../../base/derived-ids.ts";
 import { DEFAULT_QUEUE } from "../../../definition/spec.ts";
 import { segmentOf, termOf } from "../../../jobs/finished/bodies.ts";
 import type { Ended } from "../../../jobs/definition.ts";
@@ -8,6 +9,7 @@ import type { State } from "../../../jobs/state.ts";
 import { rangeOf } from "../../../jobs/finished/segments.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { bodiesIncomplete } from "../../../jobs/views/bodies.ts";
+import { labelsIn, type LabelTerm } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
 import type { Read } from "../slices.ts";
@@ -26,32 +28,36 @@ export async function lookUp(state: State, read: Read, filter: JobFilter, wanted
   const { endedJobs, segments } = state;
   if (segments.unplaced > 0 || segments.size === 0) return undefined;
   const fewMax = Math.min(limits.lookupSortedMax, Math.max(wanted, Math.sqrt((wanted * endedJobs) / ROWS_PER_MATCH)));
-  let test: Lookup | undefined;
-  for (const { terms, isTrait } of choicesFor(filter)) {
-    const most = isTrait && test === undefined ? Math.max(fewMax, Math.min(limits.lookupPlacesMax, endedJobs / ROWS_PER_MATCH)) : fewMax;
-    const found = await placesWith(state, read, terms, most);
-    if (found === undefined) continue;
-    if (found.isWhole && found.places.length <= fewMax) return { ids: await idsAt(state, read, found.places) };
-    if (isTrait) test ??= { mayMatch: ({ outline }) => outline === undefined || mayHave(found, outline.body) };
+  const traits = [...indexedLabels(filter).map(termOfLabel), ...(filter.owner === undefined ? [] : [termOf("owner", filter.owner)])];
+  for (const terms of [...traits.map((term) => [term]), ...choicesFor(filter)]) {
+    const found = await placesWith(state, read, terms, fewMax);
+    if (found?.isWhole === true) return { ids: await idsAt(state, read, found.places) };
   }
-  return test;
+  for (const term of traits) {
+    const found = await placesWith(state, read, [term], Math.max(fewMax, Math.min(limits.lookupPlacesMax, endedJobs / ROWS_PER_MATCH)));
+    if (found !== undefined) return { mayMatch: ({ outline }) => outline === undefined || mayHave(found, outline.body) };
+  }
+  return undefined;
+}
+
+/** A group's label outlasts its term in the index, so another label is the better guide. */
+export function indexedLabels(filter: JobFilter): LabelTerm[] {
+  const labels = labelsIn(filter);
+  const others = labels.filter(({ key }) => key !== GROUP_LABEL);
+  return others.length > 0 ? others : labels;
+}
+
+export function termOfLabel({ key, value }: LabelTerm): number {
+  return termOf("label", value === undefined ? key : `${key}=${value}`);
 }
 
 /** A match has one of the terms of each choice. The most selective are likely to be first. */
-function choicesFor({ label, owner, jobType, queue, namespaces }: JobFilter): { terms: number[]; isTrait: boolean }[] {
-  const traits = [
-    label && termOf("label", label.value === undefined ? label.key : `${label.key}=${label.value}`),
-    owner === undefined ? undefined : termOf("owner", owner),
-  ];
-  const others = [
+function choicesFor({ jobType, queue, namespaces }: JobFilter): number[][] {
+  return [
     jobType === undefined ? undefined : [termOf("type", jobType)],
     queue === undefined || queue === DEFAULT_QUEUE ? undefined : [termOf("queue", queue)],
     namespaces?.map((name) => termOf("namespace", name)),
-  ];
-  return [
-    ...traits.flatMap((term) => (term === undefined ? [] : [{ terms: [term], isTrait: true }])),
-    ...others.flatMap((terms) => (terms === undefined ? [] : [{ terms, isTrait: false }])),
-  ];
+  ].filter((terms) => terms !== undefined);
 }
 
 /** Returns undefined if there are more than `most`. With one term, the places are in order. */

@@ -2,7 +2,7 @@
 // be cached. The table's columns tell which few jobs can have one.
 
 import { utf8Text } from "../../../base/bytes.ts";
-import { settingsOf, type Definition, type Ended } from "../../../jobs/definition.ts";
+import type { Definition, Ended } from "../../../jobs/definition.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
@@ -12,7 +12,7 @@ import type { JobFilter } from "../../../jobs/views.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { containsError, searchOf, type Search } from "../../../jobs/views/searchtext.ts";
 import type { HistoryReader } from "../stores.ts";
-import { hasTraits, TableSearch } from "./tablesearch.ts";
+import { hasNames, TableSearch } from "./tablesearch.ts";
 
 export type Records = Pick<HistoryReader, "record">;
 export type RowSearch = Pick<TableSearch, "step" | "close" | "isOver" | "readsDefinitions" | "definitionOf">;
@@ -106,8 +106,6 @@ class ErrorSearch {
 
   private matches(job: number): boolean {
     const error = errorOfJob(this.state, this.history, job, () => this.definitionOf(job).jobId);
-    if (!containsError(this.search, this.state.classOf(job).spec.jobType, error)) return false;
-    const definition = this.definitionOf(job);
-    return definition.jobId.startsWith(this.filter.prefix ?? "") && hasTraits(settingsOf(definition), this.filter);
+    return containsError(this.search, this.state.classOf(job).spec.jobType, error) && hasNames(this.definitionOf(job), this.filter);
   }
 }

@@ -1,5 +1,6 @@
 // Decides which jobs a bulk operation selects. The operation and its preview share this, so that they agree.
 
+import { Kept } from "../../../base/kept.ts";
 import type { Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { isCounted, isLeftOut, stopsDeleted, takesNewlyDue } from "../../../jobs/operations/apply.ts";
@@ -14,11 +15,11 @@ import type { DeadLetterRow } from "../../../jobs/dead-letters/table.ts";
 import { definitionOf, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../../jobs/tables/endedrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
-import { permissionFor, type OperationRow } from "../../../jobs/operations/table.ts";
+import { permissionFor, type OperationRow, type Selection } from "../../../jobs/operations/table.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
 import { JobScan } from "../../../jobs/views/jobscan.ts";
 import { isSelected } from "../../../jobs/views/manychanges.ts";
-import { letterText, searchBy } from "../../../jobs/views/searchtext.ts";
+import { containsError, containsText, letterText, searchBy, searchOf, storedTexts, type Search } from "../../../jobs/views/searchtext.ts";
 import { jobStatus } from "../../../jobs/views/show.ts";
 import { limits } from "../../../limits.ts";
 import { byLabels, labelTerms } from "../../../jobs/views/filters.ts";
@@ -28,10 +29,28 @@ import { mayChangeAlert } from "../../../jobs/alerts/rights.ts";
 import { hookedJobId } from "../../../base/abilities.ts";
 import { ancestorsOf, isGroupItem } from "../../../jobs/families/relatives.ts";
 import { hasWait, selectedWait } from "../../../jobs/apply/wake.ts";
+import type { Allowance } from "./allowance.ts";
 import { errorOfJob, type Records } from "./error-search.ts";
+import { asksForTraits, hasNames } from "./tablesearch.ts";
 
 type Selecting = Pick<OperationRow, "action" | "select" | "byWords" | "index" | "dependants" | "final"> &
   Partial<Pick<OperationRow, "end" | "running" | "beganAtMs">>;
+
+/** What a job's definition says about the selection. With `ifError`, only the text of a wide search is missing. */
+const verdicts = { no: 0, yes: 1, ifError: 2 } as const;
+const VERDICTS = 4;
+
+/** By selection, which an operation keeps through its steps. A job's entry has its generation, its revision and the verdict. */
+const remembered = new WeakMap<Selection, { readonly payloadsIn: string; readonly byJob: Kept<number, number> }>();
+
+function verdictsFor(select: Selection, filter: JobFilter): Kept<number, number> {
+  const payloadsIn = JSON.stringify(filter.payloadsIn ?? []);
+  const known = remembered.get(select);
+  if (known?.payloadsIn === payloadsIn) return known.byJob;
+  const byJob = new Kept<number, number>(limits.verdictsKeptMax);
+  remembered.set(select, { payloadsIn, byJob });
+  return byJob;
+}
 
 /** A dependent job recurs if one of its upstream jobs does. If there are too many to look at, it is taken to recur. */
 function mayRecur(state: State, job: number): boolean {
@@ -55,16 +74,21 @@ export class JobSelector {
   private readonly rights: Rights;
   private readonly walk: DefinitionWalk;
   private readonly scan: JobScan;
+  private readonly allowance: Allowance;
+  private readonly search: Search | undefined;
+  private readonly verdicts: Kept<number, number>;
   private readonly allowed = new Map<string, boolean>();
   private readonly parents = new Map<number, boolean>();
 
-  constructor(state: State, operation: Selecting, rights: Rights) {
+  /** Any question may read the definitions of many relatives, so ask it through `allowance`. */
+  constructor(state: State, operation: Selecting, rights: Rights, allowance: Allowance) {
     const { namespace, labels = {}, prefix, search, status, queue, jobType, lastStatus, owner, due } = operation.select;
     const visible = rights.where("jobs:read");
     const wanted = namespace === undefined ? visible && [...visible] : [namespace].filter((name) => visible?.has(name) ?? true);
     this.state = state;
     this.operation = operation;
     this.rights = rights;
+    this.allowance = allowance;
     this.walk = new DefinitionWalk(state);
     const isOrdered = operation.action === "cancel" && operation.dependants !== "cancel";
     this.deletionOrder = isOrdered ? new DeletionOrder(state, (job) => job < (operation.end ?? Infinity) && this.changes(job)) : undefined;
@@ -86,12 +110,23 @@ export class JobSelector {
       startToMs: due?.toMs,
     };
     this.scan = new JobScan(state, this.filter);
+    this.search = search === undefined ? undefined : searchOf(this.filter);
+    this.verdicts = verdictsFor(operation.select, this.filter);
   }
 
   /** Checks a job against the rest of the filter. The table search has checked the columns and the labels. */
   fits(job: number): boolean {
+    return this.rowFits(job) && !this.isLater(job);
+  }
+
+  /** Whether the job was created after the operation began. New jobs take the lowest free row, so below `end` they reuse one. */
+  private isLater(job: number): boolean {
+    return this.state.jobs.generation[job] !== 1 && this.walk.of(job).uid > this.operation.index;
+  }
+
+  private rowFits(job: number): boolean {
     const { jobs } = this.state;
-    const { action, index } = this.operation;
+    const { action } = this.operation;
     // Someone who pauses or deletes all jobs doesn't mean to stop the backups (H32).
     if (this.state.classOf(job).spec.namespace === SYSTEM_NAMESPACE) return false;
     if (action !== "wake" && this.state.hooks.has(job)) return false;
@@ -107,11 +142,7 @@ export class JobSelector {
     if (isLeftOut(this.state, this.operation, job)) return false;
     if (takesNewlyDue(this.state, this.operation) && !isCounted(this.state, this.operation, job)) return false;
     const { namespaces } = this.filter;
-    if (namespaces !== undefined && !namespaces.includes(this.state.spaceOf(job).name)) return false;
-    // Exclude jobs that were created after the operation began. New jobs take the lowest free row, so any new job in the scanned range must
-    // be reusing a row.
-    const isReused = (jobs.generation[job] as number) !== 1;
-    return !isReused || this.walk.of(job).uid <= index;
+    return namespaces === undefined || namespaces.includes(this.state.spaceOf(job).name);
   }
 
   /** A paused alert would drop events, and a triggered one-off job would run twice. A cancel may have nothing left to do. */
@@ -164,13 +195,33 @@ export class JobSelector {
 
   /** Checks a job that the table search hasn't found against the whole selection. A wide search needs `history`. */
   changes(job: number, history?: Records): boolean {
-    const { state, filter, operation, rights } = this;
-    if (this.scan.next(job, job + 1) !== job || !this.fits(job) || !this.mayChange(job)) return false;
-    const definition = definitionOf(state, job);
-    const spec = filter.search === undefined ? { ...settingsOf(definition), payload: null } : specOf(definition);
-    if (isSelected(operation, definition.jobId, spec, rights)) return true;
-    const error = filter.isWide === true ? errorOfJob(state, history, job, () => definition.jobId) : undefined;
-    return error !== undefined && isSelected(operation, definition.jobId, spec, rights, error);
+    const { state, search } = this;
+    if (this.scan.next(job, job + 1) !== job || !this.rowFits(job) || !this.mayChange(job)) return false;
+    const verdict = this.verdictOn(job);
+    if (verdict !== verdicts.ifError || search === undefined) return verdict === verdicts.yes;
+    const error = errorOfJob(state, history, job, () => this.walk.of(job).jobId);
+    return containsError(search, state.classOf(job).spec.jobType, error);
+  }
+
+  private verdictOn(job: number): number {
+    const { filter, search } = this;
+    const { generation, revision } = this.state.jobs;
+    if (generation[job] === 1 && (filter.prefix ?? search) === undefined && !asksForTraits(filter)) return verdicts.yes;
+    const version = VERDICTS * ((revision[job] as number) * 2 ** 16 + (generation[job] as number));
+    const known = this.verdicts.get(job) ?? 0;
+    if (known - (known % VERDICTS) === version) return known % VERDICTS;
+    this.allowance.beforeRead();
+    const verdict = this.judge(job);
+    this.verdicts.add(job, version + verdict);
+    return verdict;
+  }
+
+  private judge(job: number): number {
+    const { filter, search } = this;
+    const definition = this.walk.of(job);
+    if (this.isLater(job) || !hasNames(definition, filter)) return verdicts.no;
+    if (search === undefined || containsText(storedTexts(definition), search, filter)) return verdicts.yes;
+    return search.isWide ? verdicts.ifError : verdicts.no;
   }
 
   mayChange(job: number): boolean {

@@ -2,7 +2,7 @@
 // of places are cached until one of its jobs changes, or its segment loses bodies.
 
 import { Kept } from "../../../base/kept.ts";
-import { segmentOf, termOf } from "../../../jobs/finished/bodies.ts";
+import { segmentOf } from "../../../jobs/finished/bodies.ts";
 import type { Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { EndedCounts } from "../../../jobs/finished/counts.ts";
@@ -12,6 +12,7 @@ import { bodiesIncomplete } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
 import type { Read } from "../slices.ts";
+import { indexedLabels, termOfLabel } from "./endedindex.ts";
 
 type Counts = { completed: number; cancelled: number };
 /** `ordinal` and `endedAtMs` are the highest among its jobs. */
@@ -43,13 +44,9 @@ function blocksOf({ endedCounts }: State): Blocks {
 
 /** Returns the last place that it has counted, or undefined at the end. */
 export async function countByLabel(count: LabelCount, after: number): Promise<number | undefined> {
-  const { state, read, filter } = count;
-  const { key, value } = filter.label as NonNullable<JobFilter["label"]>;
+  const { state, read } = count;
   for (const { number } of state.segments.list().filter((each) => each.number >= segmentOf(after))) {
-    let places: ArrayLike<number> | undefined;
-    const term = termOf("label", value === undefined ? key : `${key}=${value}`);
-    await read.run(() => ((places = state.segments.get(number) === undefined ? [] : state.bodies.placesWith(number, term)), true));
-    if (places === undefined) throw bodiesIncomplete();
+    const places = await rarestPlaces(count, number);
     for (let from = lastUpTo(places, after) + 1; from < places.length;) {
       const to = lastUpTo(places, (blockOf(places[from] as number) + 1) * BLOCK_PLACES - 1) + 1;
       await countBlock(count, places, from, to);
@@ -58,6 +55,18 @@ export async function countByLabel(count: LabelCount, after: number): Promise<nu
     }
   }
   return undefined;
+}
+
+/** A match has every label, so any label's places will do. */
+async function rarestPlaces({ state, read, filter }: LabelCount, segment: number): Promise<ArrayLike<number>> {
+  const terms = indexedLabels(filter).map(termOfLabel);
+  const lists: ArrayLike<number>[] = [];
+  await read.runToEnd(() => {
+    const places = state.segments.get(segment) === undefined ? [] : state.bodies.placesWith(segment, terms[lists.length] as number);
+    if (places === undefined) throw bodiesIncomplete();
+    return lists.push(places) === terms.length || places.length === 0;
+  });
+  return lists.reduce((rarest, places) => (places.length < rarest.length ? places : rarest));
 }
 
 async function countBlock(count: LabelCount, places: ArrayLike<number>, from: number, to: number): Promise<void> {

@@ -5,9 +5,11 @@
 
 import { hashText } from "../../../base/checksum.ts";
 import { Kept } from "../../../base/kept.ts";
-import { settingsOf, type Definition } from "../../../jobs/definition.ts";
+import { traitsFrom, type Traits } from "../../../definition/stored.ts";
+import type { Definition } from "../../../jobs/definition.ts";
 import type { TableParts } from "../../../jobs/tables/tableparts.ts";
 import type { JobFilter } from "../../../jobs/views.ts";
+import { labelsIn } from "../../../jobs/views/filters.ts";
 import { requiredTexts, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { limits } from "../../../limits.ts";
 
@@ -110,6 +112,7 @@ class NameFilterBuilder {
   private readonly keep: (filter: Filter) => void;
   private readonly hashes = new Set<number>();
   private idBefore = "";
+  private readonly valuesBefore = new Map<string, string>();
 
   constructor(keep: (filter: Filter) => void) {
     this.keep = keep;
@@ -121,12 +124,17 @@ class NameFilterBuilder {
     const isNew = (length: number): boolean => length <= jobId.length && !this.idBefore.startsWith(jobId.slice(0, length));
     for (const length of PREFIX_LENGTHS) if (isNew(length)) this.hashes.add(hashText(jobId.slice(0, length)));
     this.idBefore = jobId;
-    if (!mayHaveTraits(definition)) return;
-    const { labels, owner } = settingsOf(definition);
-    for (const [key, value] of Object.entries(owner ? { ...labels, [OWNER]: owner } : labels)) {
-      this.hashes.add(labelHash(key, undefined));
-      this.hashes.add(labelHash(key, value));
-    }
+    const { labels, owner } = traitsOf(definition);
+    for (const key in labels) this.addLabel(key, labels[key] as string);
+    if (owner) this.addLabel(OWNER, owner);
+  }
+
+  private addLabel(key: string, value: string): void {
+    const before = this.valuesBefore.get(key);
+    if (before === value) return;
+    if (before === undefined) this.hashes.add(labelHash(key, undefined));
+    this.hashes.add(labelHash(key, value));
+    this.valuesBefore.set(key, value);
   }
 
   finish(): void {
@@ -144,10 +152,11 @@ class NameFilterBuilder {
 }
 
 /** Returns the hashes that a part's filter must contain for any of its jobs to match. */
-export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHashes {
+export function requiredHashes(filter: JobFilter): NameHashes {
+  const { prefix = "", owner } = filter;
   const hashes = PREFIX_LENGTHS.filter((length) => length <= prefix.length).map((length) => hashText(prefix.slice(0, length)));
   if (owner !== undefined) hashes.push(labelHash(OWNER, owner));
-  return label === undefined ? hashes : [...hashes, labelHash(label.key, label.value)];
+  return [...hashes, ...labelsIn(filter).map(({ key, value }) => labelHash(key, value))];
 }
 
 /**
@@ -157,6 +166,17 @@ export function requiredHashes({ prefix = "", label, owner }: JobFilter): NameHa
 export function mayHaveTraits({ specJson }: Definition): boolean {
   const text = Buffer.from(specJson.buffer, specJson.byteOffset, specJson.byteLength);
   return TRAIT_KEYS.some((key) => text.includes(key));
+}
+
+const NO_TRAITS: Traits = { labels: {} };
+/** A scan that builds a filter asks twice for each job. */
+let lastRead: { readonly definition: Definition; readonly traits: Traits } | undefined;
+
+export function traitsOf(definition: Definition): Traits {
+  if (lastRead?.definition !== definition) {
+    lastRead = { definition, traits: mayHaveTraits(definition) ? traitsFrom(definition.specJson) : NO_TRAITS };
+  }
+  return lastRead.traits;
 }
 
 /** The leading space keeps labels distinct from id prefixes, which can't contain spaces. */

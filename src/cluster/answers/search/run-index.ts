@@ -21,7 +21,7 @@ import type { HistoryPage } from "../../../storage/history/historysearch.ts";
 import type { JobList } from "../joblist.ts";
 import type { Read } from "../slices.ts";
 import type { ColdPages, HistoryReader } from "../stores.ts";
-import { lookUp } from "./endedindex.ts";
+import { indexedLabels, lookUp } from "./endedindex.ts";
 
 type Sources = { readonly state: State; readonly history: HistoryReader; readonly cold: ColdPages; readonly jobs: JobList };
 
@@ -76,7 +76,8 @@ export class RunIndex {
   }
 
   /** A group's label outlasts its term in the index. */
-  covers({ label, namespaces }: ExecutionFilter): boolean {
+  covers({ namespaces, label: first, moreLabels }: ExecutionFilter): boolean {
+    const [label] = indexedLabels({ label: first, moreLabels });
     return (label ?? namespaces) !== undefined && label?.key !== GROUP_LABEL && Number.isFinite(floorOf(this.sources.state));
   }
 

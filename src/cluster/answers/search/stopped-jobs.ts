@@ -10,6 +10,7 @@ import type { JobView } from "../../../jobs/views.ts";
 import { unlessMissing } from "../../../jobs/views/bodies.ts";
 import { limits } from "../../../limits.ts";
 import type { Stops } from "../../../planner/lines/withheld.ts";
+import { Allowance } from "./allowance.ts";
 import type { Records } from "./error-search.ts";
 import { JobSelector } from "./jobselector.ts";
 
@@ -17,16 +18,21 @@ type Stopping = OperationFields & Pick<OperationRow, "number" | "index" | "began
 type Selecting = { readonly operation: Stopping; readonly selector: JobSelector };
 
 export class StoppedJobs implements Stops {
+  spentMs = 0;
   private readonly state: State;
   private readonly history: Records | undefined;
+  private readonly monotonicMs: () => number;
+  private readonly allowance: Allowance;
   /** The operations whose entries are in flight. They have negative numbers. */
   private readonly proposed = new Map<number, Stopping>();
   private proposals = 0;
   /** Selectors remember what they have read, so they are valid for one applied entry. */
   private known: { readonly index: number; readonly open: readonly Selecting[] } | undefined;
 
-  constructor(state: State, history: Records | undefined) {
+  constructor(state: State, history: Records | undefined, monotonicMs: () => number) {
     this.state = state;
+    this.monotonicMs = monotonicMs;
+    this.allowance = new Allowance(monotonicMs);
     this.history = history;
   }
 
@@ -50,8 +56,12 @@ export class StoppedJobs implements Stops {
   }
 
   /** A job whose error this node has yet to fetch may match, so it waits as the operation does (H48). */
-  of(job: number): Stopping | undefined {
-    return this.open.find((each) => unlessMissing(() => this.takes(each, job)) !== false)?.operation;
+  of(job: number): Stopping | "later" | undefined {
+    const beganMs = this.monotonicMs();
+    const find = (): Selecting | undefined => this.open.find((each) => unlessMissing(() => this.takes(each, job)) !== false);
+    const found = this.allowance.ask(beganMs + limits.operationSliceMs, find);
+    this.spentMs += this.monotonicMs() - beganMs;
+    return found === "later" ? found : found?.operation;
   }
 
   private get open(): readonly Selecting[] {
@@ -62,7 +72,7 @@ export class StoppedJobs implements Stops {
     const rows = [...operations.rows.values()].filter((row) => row.endedAtMs === 0 && !isAtLetters(row));
     const open = [...rows, ...this.proposed.values()].filter(stopsJobs).flatMap((operation) => {
       const rights = operation.by.number === 0 ? everything : principals.rightsOf(operation.by.number);
-      return rights === undefined ? [] : { operation, selector: new JobSelector(state, operation, rights) };
+      return rights === undefined ? [] : { operation, selector: new JobSelector(state, operation, rights, this.allowance) };
     });
     this.known = { index, open };
     return open;
@@ -87,12 +97,12 @@ export class StoppedJobs implements Stops {
 }
 
 /** Says in a job's view that an operation holds it, unless it only has an attempt that is running or isn't due. */
-export function withStop(state: State, history: Records, job: number, view: JobView): JobView {
+export function withStop(stops: StoppedJobs, clockMs: number, job: number, view: JobView): JobView {
   const { execution, nextDueAtMs } = view;
-  const operation = new StoppedJobs(state, history).of(job);
-  if (operation === undefined) return view;
+  const operation = stops.of(job);
+  if (operation === undefined || operation === "later") return view;
   const waitingFor = operationWait(operation);
   const isLive = execution !== undefined && execution.startAtMs === undefined && execution.endAtMs === undefined;
-  if (isLive && (execution.nextAttemptAtMs ?? 0) <= state.clockMs) return { ...view, waitingFor, execution: { ...execution, waitingFor } };
+  if (isLive && (execution.nextAttemptAtMs ?? 0) <= clockMs) return { ...view, waitingFor, execution: { ...execution, waitingFor } };
   return nextDueAtMs === undefined ? view : { ...view, waitingFor };
 }

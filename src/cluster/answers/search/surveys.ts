@@ -8,6 +8,7 @@ import { cursorOf } from "../cursor.ts";
 import type { Read } from "../slices.ts";
 import { countJobs, type JobCountSources } from "./job-counts.ts";
 import type { SpecSettings } from "../../../definition/spec.ts";
+import type { Traits } from "../../../definition/stored.ts";
 import { decodeDefinition, settingsOf, type Ended } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import { storedEnded } from "../../../jobs/tables/endedrows.ts";
@@ -15,11 +16,12 @@ import { rangeOf } from "../../../jobs/finished/segments.ts";
 import { bodiesIncomplete, removalOf } from "../../../jobs/views/bodies.ts";
 import { containsText, searchedTexts, searchOf } from "../../../jobs/views/searchtext.ts";
 import type { JobList, JobSink } from "../joblist.ts";
-import { mayHaveTraits } from "./namefilter.ts";
+import { mayHaveTraits, traitsOf } from "./namefilter.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
 import { everything, type Rights } from "../../../jobs/access.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
 import { copiesReached, copyRefusal, stepsRefusal } from "../../../jobs/operations/apply.ts";
+import type { RedriveStepItem } from "../../../jobs/operations/items.ts";
 import { coldKeys } from "../../../jobs/tables/cold.ts";
 import { decodeDeadLetter } from "../../../jobs/dead-letters/table.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
@@ -28,6 +30,7 @@ import { selectsDeadLetters, type OperationAction } from "../../../jobs/operatio
 import { selectsByWords } from "../../../planner/operations.ts";
 import { findDefinition, namespaceOf, rightsOf } from "../namespaces/visibility.ts";
 import type { ColdPages } from "../stores.ts";
+import { Allowance } from "./allowance.ts";
 import { JobSelector } from "./jobselector.ts";
 import { triggerRefusal } from "../../../jobs/workflows/restarts.ts";
 import type { CancelEffects } from "../../../definition/actions.ts";
@@ -79,18 +82,15 @@ async function suggest({ state, jobs }: Sources, read: Read, query: Extract<Quer
   const values = new Shortlist<string>(limit, ascending);
   const filter = { ...query.filter, byWords: true };
   const search = searchOf(filter);
-  const newsIn = ({ labels, owner = "" }: SpecSettings): string[] => {
+  const newsIn = ({ labels, owner = "" }: Traits): string[] => {
     const texts = field === "owner" ? [owner] : Object.entries(labels).map(([key, value]) => `${key}=${value}`);
     return texts.filter((text) => text !== "" && values.isNews(text) && containsText(searchedTexts(text, {}), search, {}));
   };
-  const offer = (spec: SpecSettings): void => newsIn(spec).forEach((text) => values.add(text));
+  const offer = (spec: Traits): void => newsIn(spec).forEach((text) => values.add(text));
   const [part, place] = cursorOf(cursor, "n", "f", "g", "e", "p");
   const hasFiles = state.segments.unplaced <= 0 && !state.bodies.hasHoles;
   const sink: JobSink = {
-    active: (job, table) => {
-      const definition = table.definitionOf(job);
-      if (mayHaveTraits(definition)) offer(settingsOf(definition));
-    },
+    active: (job, table) => offer(traitsOf(table.definitionOf(job))),
     ended: ({ spec }) => offer(spec),
     needsSpec: true,
     skipsArchived: part === "p" || (hasFiles && part !== "g" && part !== "e"),
@@ -140,7 +140,12 @@ function candidateAt(state: State, place: number, hasNews: (spec: SpecSettings) 
 
 // Counts and names the jobs that a bulk operation would change. Unlike a dry run, it writes nothing to the log.
 
-type PreviewSources = { readonly state: State; readonly jobs: JobList; readonly cold: ColdPages; readonly system: Pick<System, "wallMs"> };
+type PreviewSources = {
+  readonly state: State;
+  readonly jobs: JobList;
+  readonly cold: ColdPages;
+  readonly system: Pick<System, "wallMs" | "monotonicMs">;
+};
 type PreviewQuery = Extract<Query, { kind: "operation_preview" }>;
 type Preview = {
   readonly query: PreviewQuery;
@@ -148,6 +153,8 @@ type Preview = {
   readonly counts: Record<"total" | "refused" | "paused" | "managed", number>;
   readonly effects: CancelEffects;
   readonly selector: () => JobSelector;
+  /** Asks the selector within one step's time. */
+  readonly ask: <T>(question: () => T) => T | "later";
   /** Adds a job to the sample and to the managed jobs, where it belongs there. */
   readonly name: (jobId: string, uid: number) => void;
   readonly needsNames: () => boolean;
@@ -156,7 +163,7 @@ type Preview = {
 const PAST_TABLE = "z:";
 
 async function previewOperation(sources: PreviewSources, read: Read, query: PreviewQuery): Promise<SurveyAnswer> {
-  const { state } = sources;
+  const { state, system } = sources;
   const { kind, action, select, dependants, final, reader = 0 } = query;
   const rights = reader === 0 ? everything : rightsOf(state, reader);
   const operation = { action, select, dependants, final, byWords: selectsByWords(query), index: state.appliedIndex };
@@ -164,7 +171,8 @@ async function previewOperation(sources: PreviewSources, read: Read, query: Prev
   const effects: CancelEffects = {};
   const sample: string[] = [];
   const mayBeManaged = setCount(state) > 0;
-  let [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
+  const allowance = new Allowance(() => system.monotonicMs());
+  let [selector, madeAtIndex] = [new JobSelector(state, operation, rights, allowance), state.appliedIndex];
   const cursor = await (selectsDeadLetters(action) ? scanLetters : final ? scanBoth : scanJobs)(sources, read, {
     query,
     rights,
@@ -172,9 +180,11 @@ async function previewOperation(sources: PreviewSources, read: Read, query: Prev
     effects,
     selector: () => {
       // A selector caches definitions, which any entry can change.
-      if (madeAtIndex !== state.appliedIndex) [selector, madeAtIndex] = [new JobSelector(state, operation, rights), state.appliedIndex];
+      if (madeAtIndex !== state.appliedIndex)
+        [selector, madeAtIndex] = [new JobSelector(state, operation, rights, allowance), state.appliedIndex];
       return selector;
     },
+    ask: (question) => allowance.ask(system.monotonicMs() + limits.readSliceMs, question),
     name: (jobId, uid) => {
       if (sample.length < limits.previewSampleMax) sample.push(jobId);
       if (mayBeManaged && managerOf(state, jobId, uid) !== undefined) counts.managed++;
@@ -196,18 +206,21 @@ async function scanBoth(sources: PreviewSources, read: Read, preview: Preview): 
 }
 
 function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: Preview): Promise<string | undefined> {
-  const { query, counts, selector } = preview;
+  const { query, counts, selector, ask } = preview;
   const { action } = query;
   return jobs.scan(read, { ...selector().filter, nowMs: system.wallMs() }, query.cursor, {
     active: (job, table) => {
       if (!selector().fits(job)) return undefined;
       const refusal = action === "trigger" ? triggerRefusal(state, job) : copyRefusal(state, job, action);
-      const isKept = refusal !== undefined || selector().isKeptForFollowers(job);
+      const hasRelatives = action === "cancel" && (state.jobs.has(job, jobFlags.followed) || state.ties.has(job, "parent"));
+      const relatives = hasRelatives ? ask(() => relativesOf(selector(), job)) : undefined;
+      if (relatives === "later") return relatives;
+      const isKept = refusal !== undefined || relatives?.isKept === true;
       if (isKept || !selector().mayChange(job)) return void counts.refused++;
       counts.total += 1 + copiesReached(state, job, action);
       counts.paused += pausedReached(state, job, action);
       // A descendant's effects are counted with the ancestor that takes it along.
-      const isCovered = action === "cancel" && state.ties.has(job, "parent") && selector().deletedAncestors(job).length > 0;
+      const isCovered = relatives?.isCovered === true;
       const isCostly = isCovered || (action === "cancel" && addDeletion(state, job, preview.effects));
       // The selector reads the definition of a job in a reused row.
       if (!preview.needsNames())
@@ -216,6 +229,10 @@ function scanJobs({ state, jobs, system }: PreviewSources, read: Read, preview: 
       return void preview.name(jobId, uid);
     },
   });
+}
+
+function relativesOf(selector: JobSelector, job: number): { readonly isKept: boolean; readonly isCovered: boolean } {
+  return { isKept: selector.isKeptForFollowers(job), isCovered: selector.deletedAncestors(job).length > 0 };
 }
 
 /** How many paused jobs the action reaches through this one. Only a deletion reaches the paused copies of a job that isn't paused. */
@@ -231,19 +248,25 @@ async function scanLetters({ state, cold }: PreviewSources, read: Read, preview:
     const rows = await cold.page({ gt: coldKeys.deadLetter(after), lt: coldKeys.deadLetter("\u{10ffff}"), limit: limits.pageMax });
     let at = 0;
     const step = (): boolean => {
-      const [key, value] = rows[at++] as [string, Uint8Array];
-      after = key.slice(coldKeys.deadLetters.length);
-      addLetter(state, after, value, preview);
-      return at === rows.length;
+      const [key, value] = rows[at] as [string, Uint8Array];
+      const jobId = key.slice(coldKeys.deadLetters.length);
+      const item = preview.ask(() => preview.selector().letter(jobId, decodeDeadLetter(value)));
+      if (item === "later") return false;
+      after = jobId;
+      if (item !== undefined) addLetter(state, item, preview);
+      return ++at === rows.length;
     };
-    if (rows.length === 0 || ((await read.run(step)) && rows.length < limits.pageMax)) return undefined;
+    // A request that ended before its first dead letter would be repeated forever.
+    let isDone = rows.length === 0;
+    while (!isDone && at === 0) isDone = await read.run(step);
+    if (isDone && rows.length < limits.pageMax) return undefined;
   } while (read.leftMs > 0);
   return `e:${after}`;
 }
 
-function addLetter(state: State, jobId: string, stored: Uint8Array, { query, rights, counts, effects, selector, name }: Preview): void {
-  const item = selector().letter(jobId, decodeDeadLetter(stored));
-  if (item === undefined || (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? ""))) return;
+function addLetter(state: State, item: RedriveStepItem, { query, rights, counts, effects, name }: Preview): void {
+  const { jobId } = item;
+  if (item.isForbidden && !rights.may("executions:read", namespaceOf(state, jobId) ?? "")) return;
   if (item.isForbidden || (query.action === "redrive" && stepsRefusal(state, jobId, query) !== undefined)) return void counts.refused++;
   if (query.final === true && findJob(state, jobId) !== 0 && item.isFreed !== true) return void counts.refused++;
   if (query.final === true) addFinalEnd(state, jobId, effects);

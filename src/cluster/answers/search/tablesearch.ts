@@ -3,18 +3,19 @@
 // (S1) Every step makes progress, so paging always terminates.
 // (S2) Ids and labels are stored in the definitions, on disk. To build a missing Bloom filter, a part of the table is read in full.
 
-import { settingsOf, type Definition } from "../../../jobs/definition.ts";
+import type { Traits } from "../../../definition/stored.ts";
+import type { Definition } from "../../../jobs/definition.ts";
 import { BLOCK_JOBS, DefinitionWalk } from "../../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../../jobs/tables/jobtable.ts";
 import { PART_ROWS, partOf, type TableParts } from "../../../jobs/tables/tableparts.ts";
 import { includesDeleted, JobScan } from "../../../jobs/views/jobscan.ts";
 import type { State } from "../../../jobs/state.ts";
-import type { JobFilter, JobView } from "../../../jobs/views.ts";
+import type { JobFilter } from "../../../jobs/views.ts";
 import { containsText, searchOf, storedTexts, type Search, type SearchedTexts } from "../../../jobs/views/searchtext.ts";
 import { hasLabels } from "../../../jobs/views/filters.ts";
 import { limits } from "../../../limits.ts";
 import { MatchCache, nextCandidate, type SearchMatches, type PartMatches } from "./matchcache.ts";
-import { mayHaveTraits, NameIndex, requiredHashes, searchHashes, TextIndex, type FilterBuilder, type NameHashes } from "./namefilter.ts";
+import { NameIndex, requiredHashes, searchHashes, TextIndex, traitsOf, type FilterBuilder, type NameHashes } from "./namefilter.ts";
 
 const STEP_ROWS = 32_768;
 const STEP_PARTS = 128;
@@ -25,7 +26,6 @@ type TextCriteria = { readonly search: Search; readonly hashes: NameHashes; read
 type Criteria = {
   /** Checks only the columns that the cache's scope includes, and that can't change unless the job is redefined. */
   readonly lasting: JobScan;
-  readonly prefix: string;
   readonly filter: JobFilter;
   readonly hashes: NameHashes;
   readonly text: TextCriteria | undefined;
@@ -68,9 +68,7 @@ export class TableSearch {
     const isNamed = prefix !== "" || asksForTraits(filter) || text !== undefined;
     this.state = state;
     this.scan = new JobScan(state, filter);
-    this.wanted = isNamed
-      ? { lasting, prefix, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) }
-      : undefined;
+    this.wanted = isNamed ? { lasting, filter, hashes: requiredHashes(filter), text, found: this.memory.found.by(filter) } : undefined;
     this.at = this.scan.mayFind ? from : this.end;
     this.learning = this.wanted && this.learned.goOn(this.at);
   }
@@ -234,10 +232,14 @@ function partEnd(job: number, end: number): number {
   return Math.min((partOf(job) + 1) * PART_ROWS, end);
 }
 
-function matchesDefinition(definition: Definition, texts: SearchedTexts | undefined, { prefix, filter, text }: Criteria): boolean {
+function matchesDefinition(definition: Definition, texts: SearchedTexts | undefined, { filter, text }: Criteria): boolean {
   if (text !== undefined && !containsText(texts ?? storedTexts(definition), text.search, filter)) return false;
-  if (!definition.jobId.startsWith(prefix)) return false;
-  return !asksForTraits(filter) || (mayHaveTraits(definition) && hasTraits(settingsOf(definition), filter));
+  return hasNames(definition, filter);
+}
+
+/** Checks the filter's prefix, labels and owner. */
+export function hasNames(definition: Definition, filter: JobFilter): boolean {
+  return definition.jobId.startsWith(filter.prefix ?? "") && (!asksForTraits(filter) || hasTraits(traitsOf(definition), filter));
 }
 
 /** Traits are a job's labels and owner, which are only stored in its definition. */
@@ -245,7 +247,7 @@ export function asksForTraits({ label, owner }: JobFilter): boolean {
   return label !== undefined || owner !== undefined;
 }
 
-export function hasTraits({ labels, owner }: Omit<JobView["spec"], "payload">, filter: JobFilter): boolean {
+export function hasTraits({ labels, owner }: Traits, filter: JobFilter): boolean {
   const { owner: criteria } = filter;
   if (criteria !== undefined && owner !== criteria) return false;
   return hasLabels(labels, filter);

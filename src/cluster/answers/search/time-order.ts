@@ -15,6 +15,7 @@ import type { JobFilter } from "../../../jobs/views.ts";
 import { lastUpTo } from "../../../storage/bodies/bodyindex.ts";
 import { invalidCursor } from "../cursor.ts";
 import { mayHaveEnded, type JobList } from "../joblist.ts";
+import { indexedLabels } from "./endedindex.ts";
 import { ascending, type Shortlist } from "./shortlist.ts";
 
 /**
@@ -137,10 +138,10 @@ export class TimeSearch {
   /** A match has one term of each choice. A job with `keep` has a trace here, because its labels are in another segment. */
   private lookUp(segment: Segment): PlaceTest {
     const { state } = this;
-    const { label, jobType, queue = DEFAULT_QUEUE, namespaces } = this.filter;
-    const pair = label?.value === undefined ? undefined : `${label.key}=${label.value}`;
+    const { jobType, queue = DEFAULT_QUEUE, namespaces } = this.filter;
+    const pairs = indexedLabels(this.filter).flatMap(({ key, value }) => (value === undefined ? [] : `${key}=${value}`));
     const choices = [
-      pair === undefined ? undefined : [termOf("label", pair), traceTerm(state, pair)],
+      ...pairs.map((pair) => [termOf("label", pair), traceTerm(state, pair)]),
       jobType === undefined ? undefined : [termOf("type", jobType)],
       queue === DEFAULT_QUEUE ? undefined : [termOf("queue", queue)],
       namespaces?.map((name) => termOf("namespace", name)),
