@@ -22,6 +22,13 @@ export const targetLimits = {
   /** A request this old makes the leader tell targets apart, for `waryMs`. It is less than a connection may take to time out. */
   slowMs: 4_000,
   waryMs: MINUTE_MS,
+  /** How many targets the leader remembers to have answered, and how many results it samples for that in each look while it isn't wary. */
+  answeredMax: 10_000,
+  samplesPerLook: 16,
+  /** The definitions that are parsed for their targets: in a plan for each namespace, and to explain a wait. Small ones cost as much. */
+  readsPerPlanBytes: 512 * 1_024,
+  readsPerViewBytes: 4 * 1_024 * 1_024,
+  readMinBytes: 1_024,
 
   /** How many unreachable targets a node remembers. Runs for any others keep trying, with the pauses above. */
   targetsMax: 1_000,

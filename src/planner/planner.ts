@@ -46,7 +46,8 @@ import { waitsIn, type OnNoNode, type OnSlotWait } from "./lines/waits.ts";
 import { SkipAwareWriter } from "./schedules/skips.ts";
 import { takeSlot } from "./placement/spare-slots.ts";
 import { Suspects } from "./placement/suspects.ts";
-import { SlowTargets, Targets } from "./targets.ts";
+import { ALL_TARGETS, SlowTargets } from "./placement/slow-targets.ts";
+import { Targets } from "./targets.ts";
 import { isUnanswered, unansweredAt } from "../jobs/targets/unanswered.ts";
 import { planLimits } from "../limits/planning.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
@@ -207,6 +208,7 @@ export class Planner {
 
   /** Whether a budget ended the last plan, so that the next may find more to do at once. */
   get isBehind(): boolean {
+    if (this.targets.isBehind) return true;
     return this.isReading || this.isCutShort || this.gates.isBehind || this.withheld.isBehind || this.lateRuns.nextAtMs <= this.nowMs;
   }
 
@@ -410,7 +412,7 @@ export class Planner {
   /** The runs behind it may have other targets, so it moves to its target's own line (H58). */
   private waitForAnswers(line: RunLine, item: number, target: string): 0 {
     line.claim = undefined;
-    if (line.needs.target === target) return this.holdForNode(line);
+    if ((line.needs.target ?? ALL_TARGETS) === target) return this.holdForNode(line);
     this.lines.enter(item, false, target);
     return 0;
   }

@@ -6,22 +6,22 @@
 import type { ClassSpec } from "../definition/spec.ts";
 import { needsOf } from "../jobs/apply/admission.ts";
 import type { Command } from "../jobs/command.ts";
-import { PlanWriter, ResultCursor, resultOutcome } from "../jobs/items.ts";
+import { PlanWriter } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { pauseOf } from "../jobs/tables/classes.ts";
 import type { NodeRow } from "../jobs/tables/nodes.ts";
-import { isParked, isWoken, targetOfJob, targetOfRun, targetWaitMs, waitLeftMs } from "../jobs/targets/rules.ts";
+import { isParked, isWoken, targetWaitMs, waitLeftMs } from "../jobs/targets/rules.ts";
 import { eligibleNodes } from "../jobs/views/waiting.ts";
 import { targetLimits } from "../limits/targets.ts";
-import type { RunLine } from "./lines/line.ts";
-import { freedSlots, isUnanswered, targetOfRequest } from "../jobs/targets/unanswered.ts";
-import { limits } from "../limits.ts";
-import { add, type Reserved } from "./placement/reserved.ts";
+import type { Flow, RunLine } from "./lines/line.ts";
+import { jobOf } from "./lines/line-index.ts";
+import { readTarget } from "../jobs/targets/unanswered.ts";
+import { ALL_TARGETS, NEW_TARGETS, type SlowTargets } from "./placement/slow-targets.ts";
 
 type Usable = (session: number) => boolean;
 type Report = { readonly targets: ReadonlySet<string>; readonly atMs: number };
 /** The first run of a line. `nodes` are those that it may use, if some report its target. */
-type Considered = { readonly line: RunLine; readonly item: number; target?: string; nodes?: readonly NodeRow[]; mayPark?: boolean };
+type Considered = { readonly line: RunLine; readonly item: number; target?: string | undefined; isUnread?: boolean; nodes?: readonly NodeRow[]; mayPark?: boolean };
 /** Of the nodes that can take a run: those that support the field, and those of them that may reach its target. */
 type Reach = { readonly able: readonly NodeRow[]; readonly reaching: readonly NodeRow[] };
 
@@ -31,14 +31,18 @@ export class Targets {
    * it may have other targets.
    */
   isHeldBack = false;
-  /** Its target, if it is kept from a free slot because that has enough requests for now (H58). */
+  /** If it is kept from a free slot because there are enough requests for now, the target whose line it must wait in (H58). */
   busyTarget: string | undefined;
+  /** Whether the plan has held a line only because it had read enough definitions. */
+  isBehind = false;
   readonly slow: SlowTargets;
   private readonly state: State;
   private readonly usable: Usable;
   /** By session. Only nodes that report something have an entry. */
   private readonly reports = new Map<number, Report>();
   private considered: Considered | undefined;
+  /** A flow that is held is considered in every plan, and its first run's definition may be large. */
+  private readonly lastRead = new WeakMap<Flow, { readonly definition: string; readonly target: string }>();
   /** For each target whose runs are being released, how many the last look took. */
   private batches = new Map<string, number>();
   private hasChanged = true;
@@ -62,6 +66,7 @@ export class Targets {
 
   begin(nowMs: number, results: Uint8Array | undefined): void {
     this.considered = undefined;
+    this.isBehind = false;
     this.slow.begin(nowMs, results);
   }
 
@@ -86,7 +91,9 @@ export class Targets {
     if (targetWaitMs(state, slot === 0 ? item : (state.live.job[slot] as number), needs) === 0) return false;
     // A pause must not use up the wait.
     if (state.settings.halt !== undefined || pauseOf(line.shared) !== undefined) return false;
-    const { able, reaching } = this.reach(needs, this.targetOf(considered), this.usable);
+    const target = this.targetOf(considered);
+    if (target === undefined) return false;
+    const { able, reaching } = this.reach(needs, target, this.usable);
     if (able.length === 0) return false;
     considered.mayPark = reaching.length === 0 && (slot === 0 || (waitLeftMs(state, slot) > 0 && !isWoken(state, slot)));
     considered.nodes = reaching.length > 0 || considered.mayPark ? reaching : able;
@@ -107,19 +114,40 @@ export class Targets {
     const { considered, slow } = this;
     if (considered === undefined || considered.line !== line) return false;
     if (considered.nodes?.includes(node) === false) return (this.isHeldBack = true);
-    if (!slow.isWary || line.needs.mayUseSpareSlot === true || slow.admits(node, this.targetOf(considered))) return false;
-    this.busyTarget = considered.target;
+    const { needs } = line;
+    const mayPass = !slow.isWary || needs.mayUseSpareSlot === true;
+    if (mayPass && !considered.isUnread) return false;
+    const target = this.targetOf(considered);
+    const obstacle = target === undefined ? ALL_TARGETS : slow.obstacle(node, needs.namespace ?? "default", target);
+    if (obstacle === undefined) return false;
+    // The runs behind it may fit on this node, so a reason to move counts more than another node's reason to stay.
+    const stays = obstacle === ALL_TARGETS || (obstacle === NEW_TARGETS && needs.target !== undefined);
+    this.busyTarget = stays ? (this.busyTarget ?? needs.target ?? ALL_TARGETS) : obstacle;
     return true;
   }
 
   started(line: RunLine, session: number): void {
     const { considered, slow } = this;
-    if (slow.isWary && considered?.line === line) slow.started(considered.item, this.targetOf(considered), session);
+    if (!slow.isWary || considered?.line !== line) return;
+    slow.started(considered.item, { namespace: line.needs.namespace ?? "default", target: this.targetOf(considered) ?? "", session });
   }
 
-  private targetOf(considered: Considered): string {
-    const slot = this.state.liveOfItem(considered.item);
-    return (considered.target ??= slot === 0 ? targetOfJob(this.state, considered.item) : targetOfRun(this.state, slot));
+  /** Undefined if the plan has read enough of the namespace's definitions. */
+  private targetOf(considered: Considered): string | undefined {
+    const { state } = this;
+    const { line, item } = considered;
+    const slot = state.liveOfItem(item);
+    considered.target ??= state.targetWaits.rows.get(slot)?.target;
+    if (considered.target !== undefined) return considered.target;
+    const job = jobOf(state, item);
+    const revision = (slot === 0 ? state.jobs.revision[job] : state.live.version[slot]) as number;
+    const definition = `${job} ${state.jobs.generation[job]} ${revision}`;
+    const last = this.lastRead.get(line.flow);
+    if (last?.definition === definition) return (considered.target = last.target);
+    const target = readTarget(state, job, revision, this.slow.budgetOf(line.needs.namespace ?? "default"));
+    if (target === undefined) this.isBehind = considered.isUnread = true;
+    else this.lastRead.set(line.flow, { definition, target });
+    return (considered.target = target);
   }
 
   private reach(needs: ClassSpec, target: string, usable: Usable): Reach {
@@ -169,104 +197,5 @@ export class Targets {
       if (group.byNeeds.get(name) === true) group.sequences.push(state.live.sequence[slot] as number);
     }
     return new Map([...found].flatMap(([target, { sequences }]) => (sequences.length === 0 ? [] : [[target, sequences] as const])));
-  }
-}
-
-// Keeps targets that hang from taking the slots that their requests have freed (H58). It reads no target until some request is slow.
-// - A target has at most as many requests on a node as the node has slots. So a slow one gets as many as it would have without freeing.
-// - Targets that haven't answered lately share half of the available slots, apart from each one's first request. Otherwise each backlog
-//   that hangs would take all slots in its turn.
-
-type Load = {
-  /** For each target, its requests by session. */
-  readonly requests: Map<string, Map<number, number>>;
-  /** By session, the requests to targets that haven't answered lately, without the unanswered ones. */
-  readonly doubtful: Map<number, number>;
-};
-
-export class SlowTargets {
-  isWary = false;
-  private readonly state: State;
-  private readonly reserved: Reserved;
-  private readonly isInFlight: (item: number) => boolean;
-  private readonly trustedUntilMs = new Map<string, number>();
-  /** By item, the starts that are proposed but not yet applied. */
-  private readonly proposed = new Map<number, { readonly target: string; readonly session: number }>();
-  private load: Load | undefined;
-  private nowMs = 0;
-  private slowAtMs = Number.NEGATIVE_INFINITY;
-  private lookedAtMs = 0;
-
-  constructor(state: State, reserved: Reserved, isInFlight: (item: number) => boolean) {
-    this.state = state;
-    this.reserved = reserved;
-    this.isInFlight = isInFlight;
-  }
-
-  /** Called for each plan, with the results that its entry begins with. */
-  begin(nowMs: number, results: Uint8Array | undefined): void {
-    this.nowMs = nowMs;
-    this.load = undefined;
-    for (const item of this.proposed.keys()) if (!this.isInFlight(item)) this.proposed.delete(item);
-    if (Math.abs(nowMs - this.lookedAtMs) >= limits.rereadMs) this.look();
-    if (this.isWary && results !== undefined) this.hear(new ResultCursor(results));
-  }
-
-  private look(): void {
-    const { nowMs, state } = this;
-    const { startedAtMs, timerAtMs } = state.live;
-    this.lookedAtMs = nowMs;
-    for (const slot of state.requests.targets.keys()) {
-      const timeoutMs = (timerAtMs[slot] as number) - (startedAtMs[slot] as number) - limits.timeoutGraceMs;
-      if (nowMs - (startedAtMs[slot] as number) >= Math.min(targetLimits.slowMs, timeoutMs / 2)) this.slowAtMs = nowMs;
-    }
-    this.isWary = Math.abs(nowMs - this.slowAtMs) < targetLimits.waryMs;
-    for (const [target, untilMs] of this.trustedUntilMs) if (untilMs <= nowMs) this.trustedUntilMs.delete(target);
-  }
-
-  /** A success lets the target take any slot, for long enough that its next requests can succeed too. */
-  private hear(item: ResultCursor): void {
-    const { state, nowMs, trustedUntilMs } = this;
-    while (item.next()) {
-      const slot = item.outcome === resultOutcome.completed || item.outcome === resultOutcome.warned ? state.live.find(item.sequence) : 0;
-      if (!state.requests.targets.has(slot)) continue;
-      const target = targetOfRequest(state, slot);
-      const forMs = Math.max(targetLimits.slowMs, 2 * (nowMs - (state.live.startedAtMs[slot] as number)));
-      trustedUntilMs.set(target, Math.max(nowMs + forMs, trustedUntilMs.get(target) ?? 0));
-    }
-  }
-
-  /** Whether a request for this target may take a free slot of the node. */
-  admits(node: NodeRow, target: string): boolean {
-    const { requests, doubtful } = (this.load ??= this.count());
-    const own = requests.get(target);
-    if (own === undefined) return true;
-    if ((own.get(node.session) ?? 0) >= node.slots) return false;
-    if (this.trustedUntilMs.has(target)) return true;
-    const { unanswered } = this.reserved;
-    const beyondBound = (unanswered.get(node.session) ?? 0) - freedSlots(node, unanswered);
-    return (doubtful.get(node.session) ?? 0) + beyondBound < this.reserved.freeOf(node);
-  }
-
-  started(item: number, target: string, session: number): void {
-    this.proposed.set(item, { target, session });
-    if (this.load !== undefined) this.note(this.load, target, session, true);
-  }
-
-  private count(): Load {
-    const { state } = this;
-    const load: Load = { requests: new Map(), doubtful: new Map() };
-    for (const slot of state.requests.targets.keys()) {
-      this.note(load, targetOfRequest(state, slot), state.live.session[slot] as number, !isUnanswered(state, slot, this.nowMs));
-    }
-    for (const { target, session } of this.proposed.values()) this.note(load, target, session, true);
-    return load;
-  }
-
-  private note({ requests, doubtful }: Load, target: string, session: number, holdsSlot: boolean): void {
-    const own = requests.get(target) ?? new Map<number, number>();
-    requests.set(target, own);
-    add(own, session, 1);
-    if (holdsSlot && !this.trustedUntilMs.has(target)) add(doubtful, session, 1);
   }
 }

@@ -59,7 +59,7 @@ class Site {
     const host = new URL((context.payload as { url: string }).url).hostname.replace(".test", "");
     const request: Request = { jobId: context.jobId, host, atMs: this.clock.nowMs, isOpen: true };
     this.requests.push(request);
-    const outcome = await (this.hosts[host] ?? (host.startsWith("hung") ? hangs : up))(context);
+    const outcome = await (this.hosts[host] ?? this.hosts[host.replace(/\d+$/, "")] ?? (host.startsWith("hung") ? hangs : up))(context);
     Object.assign(request, { isOpen: false, ok: outcome.ok });
     return outcome;
   }
@@ -76,6 +76,13 @@ class Site {
     for (let left = count; left > 0; left--) writer.add(`${host}.${++this.made}`, this.specOf(host, fields));
     await this.cluster.change({ kind: "create_many", batch: writer.take() }, undefined);
     return `${host}.${this.made}`;
+  }
+
+  /** Adds one job for each of `count` hosts, whose names end in a number. */
+  async addHosts(name: string, count: number, fields: Partial<NewJobBody> = {}): Promise<void> {
+    const writer = new BulkWriter();
+    for (let host = 0; host < count; host++) writer.add(`${name}${host}.${++this.made}`, this.specOf(`${name}${host}`, fields));
+    await this.cluster.change({ kind: "create_many", batch: writer.take() }, undefined);
   }
 
   async pass(ms: number): Promise<void> {
@@ -191,6 +198,84 @@ test("H58f: a node frees a bounded number of slots", async () => {
   await site.add("up");
   await site.pass(SECOND);
   assert.equal(site.delivered.length, 1);
+});
+
+const OTHER = { namespace: "other" };
+
+function takes(site: Site, ms: number): Receiver {
+  return () => new Promise((resolve) => site.clock.after(ms, () => resolve(succeeded)));
+}
+
+for (const hasAnswered of [false, true]) {
+  const which = hasAnswered ? "that have answered once" : "that keep coming";
+  test(`H58g: more hung targets ${which} than a node can free slots for leave another namespace starting`, async () => {
+    const site = await Site.opened(400);
+    site.hosts["hung"] = up;
+    site.hosts["slow"] = hangs;
+    await site.add("slow");
+    await site.pass(5 * SECOND);
+    if (hasAnswered) await site.addHosts("hung", 2_600);
+    await site.pass(3 * SECOND);
+    site.hosts["hung"] = hangs;
+    site.hosts["new"] = takes(site, SECOND);
+    await site.addHosts("hung", 2_600);
+    const before = site.delivered.length;
+    for (let round = 1; round <= 8; round++) {
+      await site.addHosts(`new`, 200, OTHER);
+      await site.pass(10 * SECOND);
+      assert.equal(site.delivered.length - before, 200 * round);
+    }
+    const open = site.requests.filter(({ isOpen }) => isOpen).length;
+    assert.equal(open, targetLimits.freedMax + (hasAnswered ? 300 : 200));
+  });
+}
+
+test("H58g: they leave some slots free all the time, even before the node has freed as many as it can", async () => {
+  const site = await Site.opened(100);
+  await site.addHosts("hung", 1_000);
+  await site.pass(6 * SECOND);
+  await site.addHosts("up", 500, OTHER);
+  await site.pass(SECOND);
+  assert.equal(site.delivered.length, 500);
+});
+
+test("H58g: they leave room for their own namespace's targets that have answered, and the others say why they wait", async () => {
+  const site = await Site.opened(400);
+  await site.add("up");
+  await site.pass(MINUTE);
+  await site.addHosts("hung", 2_600);
+  for (let round = 1; round <= 8; round++) {
+    await site.add("up", 20);
+    await site.pass(10 * SECOND);
+    assert.equal(site.delivered.length, 1 + 20 * round);
+  }
+  const waiting = await site.add("new");
+  await site.pass(5 * SECOND);
+  assert.match(site.why(waiting) ?? "", /^waits behind its namespace's unanswered requests: 2248, such as one to http:..hung\d+.test$/);
+  await site.cluster.change({ kind: "cancel", jobId: "hung0.2", running: "cancel" }, undefined);
+  await site.pass(SECOND);
+  assert.equal(site.requests.filter(({ host }) => host.startsWith("hung")).length, 2_249);
+});
+
+test("H58g: a second namespace whose targets hang leaves slots too", async () => {
+  const site = await Site.opened(400);
+  await site.addHosts("hung", 2_600);
+  await site.pass(MINUTE);
+  await site.addHosts("hung", 500, { namespace: "second" });
+  await site.pass(MINUTE);
+  await site.add("up", 20, OTHER);
+  await site.pass(SECOND);
+  assert.equal(site.delivered.length, 20);
+});
+
+test("H58g: a namespace's hung requests don't use up another's share of the same target", async () => {
+  const site = await Site.opened();
+  site.hosts["shared"] = (context) => (context.namespace === "other" ? up : hangs)(context);
+  await site.add("shared", 10 * SLOTS);
+  await site.pass(10 * SECOND);
+  const id = await site.add("shared", 1, OTHER);
+  await site.pass(SECOND);
+  assert.deepEqual(site.delivered, [id]);
 });
 
 const outages = { "refuses connections": refuses, "responds 502": responds(502), "responds 503": responds(503) };

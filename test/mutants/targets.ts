@@ -7,7 +7,7 @@ const spare = "src/jobs/alerts/spare-slots.ts";
 const waitTests = "test/planner/targets.test.ts";
 const probeTests = "test/worker/target-probes.test.ts";
 const siteTests = "test/cluster/targets.test.ts";
-const slow = "src/planner/targets.ts";
+const slow = "src/planner/placement/slow-targets.ts";
 const unanswered = "src/jobs/targets/unanswered.ts";
 const rules = "src/jobs/targets/rules.ts";
 const planner = "src/planner/targets.ts";
@@ -40,16 +40,25 @@ export const targets: readonly Mutant[] = [
     file: "src/planner/planner.ts", find: "this.reserved.unanswered = unansweredAt(this.state, nowMs);", put: "",
   }),
   mutant("H58d", "the runs of a target that hangs hide those behind them", siteTests, {
-    file: "src/planner/planner.ts", find: "if (line.needs.target === target) return", put: "return",
+    file: "src/planner/planner.ts", find: "if ((line.needs.target ?? ALL_TARGETS) === target) return", put: "return",
   }),
   mutant("H58d", "backlogs that hang take all slots in turn", siteTests, {
-    file: slow, find: "if (this.trustedUntilMs.has(target)) return true;", put: "return true;",
+    file: slow, find: "own !== undefined && !isTrusted &&", put: "false &&",
   }),
   mutant("H58e", "a target takes the slots that its own requests have freed", siteTests, {
-    file: slow, find: "if ((own.get(node.session) ?? 0) >= node.slots) return false;", put: "",
+    file: slow, find: "if ((own?.get(node.session) ?? 0) >= node.slots) return target;", put: "",
+  }),
+  mutant("H58g", "a namespace's hung requests keep every slot", siteTests, {
+    file: slow, find: "if (kept <= 0) return true;", put: "if (kept <= 0 || slots > 0) return true;",
+  }),
+  mutant("H58g", "hung targets that keep coming take every slot in turn", siteTests, {
+    file: slow, find: "if (hasManyUnanswered && open", put: "if (false && open",
+  }),
+  mutant("H58g", "a plan sorts a whole backlog before it serves others", waitTests, {
+    file: unanswered, find: "if (budget.leftBytes <= 0) return undefined;", put: "",
   }),
   mutant("H58f", "a node frees any number of slots", siteTests, {
-    file: unanswered, find: "Math.min(unanswered.get(session) ?? 0, max)", put: "unanswered.get(session) ?? 0",
+    file: unanswered, find: "Math.min(unanswered.get(node.session) ?? 0, freedMaxOf(node))", put: "unanswered.get(node.session) ?? 0",
   }),
   mutant("H58f", "a request frees its slot again when it ends", waitTests, {
     file: "src/planner/planner.ts", find: "this.reserved.unanswered.has(session) &&", put: "false &&",

@@ -13,6 +13,7 @@ import type { NodeRow } from "../../src/jobs/tables/nodes.ts";
 import { freedSlots } from "../../src/jobs/targets/unanswered.ts";
 import { limits } from "../../src/limits.ts";
 import { targetLimits } from "../../src/limits/targets.ts";
+import type { Flow } from "../../src/planner/lines/line.ts";
 import { overdueNotices } from "../../src/planner/overdue.ts";
 import { at, fieldsOf, HOUR, SECOND, spec } from "../jobs/machine.ts";
 import { batchOf } from "../jobs/upsertplay.ts";
@@ -298,6 +299,38 @@ test("H58f: the result of an unanswered request doesn't free its slot again", ()
   gateway.after(targetLimits.unansweredMs);
   const results = machine.resultsOf([machine.only("hung.0")], "completed");
   assert.deepEqual([gateway.starts, leader.plan(results)?.sessions.length ?? 0], [["hung", "plain"], 0]);
+});
+
+test("H58g: a plan reads only so much of a backlog that hangs, and goes on to other namespaces", () => {
+  const gateway = new Gateway(2, 8);
+  const { machine, leader } = gateway;
+  gateway.send("hung", 2, byDefault);
+  gateway.after(1);
+  gateway.after(targetLimits.unansweredMs);
+  const writer = new BulkWriter();
+  const payload = { url: "http://hung.test/", body: "x".repeat(targetLimits.readsPerPlanBytes / 10) };
+  for (let number = 0; number < 50; number++) writer.add(`large.${number}`, spec(at(machine.clockMs), { ...waiting, ...byDefault }, { payload }));
+  const other = { ...waiting, ...byDefault, namespace: "other", queue: "other" };
+  writer.add("up.0", spec(at(machine.clockMs), other, { namespace: "other", payload: { url: "http://up.test/" } }));
+  gateway.change({ kind: "create_many", batch: writer.take() });
+  leader.pass(1);
+  assert.deepEqual([leader.plan()?.sessions.length, leader.planner?.isBehind], [1, true]);
+  let plans = 1;
+  for (; leader.planner?.isBehind === true && plans < 20; plans++) leader.plan();
+  assert.ok(plans >= 5 && plans <= 7, `${plans} plans`);
+});
+
+test("H58g: the leader forgets the line of a target once no run waits in it", () => {
+  const gateway = new Gateway(1, 8);
+  gateway.send("hung", 3, byDefault);
+  gateway.after(1);
+  gateway.after(targetLimits.unansweredMs);
+  let flows: Map<string, unknown> | undefined;
+  gateway.leader.planner?.waits(gateway.machine.clockMs, undefined, ({ group }) => void (flows = (group as Flow).share.flows));
+  const ofTarget = (): number => [...(flows?.keys() ?? [])].filter((name) => name.includes("hung.test")).length;
+  assert.equal(ofTarget(), 1);
+  gateway.run(3);
+  assert.deepEqual([gateway.starts.length, ofTarget()], [3, 0]);
 });
 
 test("the health check names a target that keeps runs waiting because it doesn't answer", () => {

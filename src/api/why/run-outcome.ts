@@ -3,7 +3,7 @@
 import { advice, operand, typeable } from "../../base/values.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
-import { HOOK_WAIT, ON_HOLD, TARGET_WAIT } from "../../jobs/views/waiting.ts";
+import { HOOK_WAIT, ON_HOLD, REQUESTS_WAIT, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import { CROWDED } from "../../jobs/schedules/events.ts";
 import { EXPIRED } from "../../jobs/schedules/expiry.ts";
@@ -255,6 +255,7 @@ function isOverdue({ nowMs }: Facts, dueAtMs: number): boolean {
 }
 
 const CHECK_TARGET = "check the target and the network; the run starts by itself once the target answers";
+const CHECK_REQUESTS = "check those targets, or cancel their runs; a shorter timeout ends such requests sooner";
 
 export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, dueAtMs: number): Explanation {
   const { job } = facts;
@@ -272,7 +273,7 @@ export function explainWait(facts: Facts, waitingFor: WaitingFor | undefined, du
   if (stop !== undefined) return stop;
   const begin = reason === "upstream" ? "It is waiting" : "It is due, but is waiting";
   const blocker = job.blockers?.find((each) => each.text === text);
-  const usual = text.startsWith(TARGET_WAIT) ? CHECK_TARGET : steps[reason](job);
+  const usual = text.startsWith(TARGET_WAIT) ? CHECK_TARGET : text.startsWith(REQUESTS_WAIT) ? CHECK_REQUESTS : steps[reason](job);
   const step = blocker === undefined ? usual : stepFor(job, blocker);
   const next = [step, leftoverAdvice(job.jobId, text) ?? []].flat().join("; ");
   return { code: "waiting", text: `${begin}${afterWaiting(text)}.`, next };

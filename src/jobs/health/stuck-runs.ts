@@ -152,12 +152,14 @@ export class StuckRunWatch {
 
   /** Returns undefined if the nodes that can run it are busy. */
   private whyStalled(needs: RunNeeds, silent: readonly string[], unfit: readonly UnfitNode[]): string | undefined {
-    const unanswered = needs.target === undefined ? undefined : unansweredText(this.state, needs.target);
-    if (unanswered !== undefined) return TARGET_WAIT + unanswered;
+    const unanswered = (): string | undefined =>
+      needs.jobType === "http" ? unansweredText(this.state, needs.namespace, needs.target) : undefined;
+    const ownTarget = needs.target === undefined ? undefined : unanswered();
+    if (ownTarget?.startsWith(TARGET_WAIT) === true) return ownTarget;
     const able = eligibleNodes(this.state, needs).map((node) => withFreedSlots(this.state, node));
     const isAvoided = (id: string): boolean => silent.includes(id) || unfit.some((node) => node.id === id && isAvoidedBy(needs, node));
     const free = able.find((node) => !isAvoided(node.id) && hasRoom(node, needs));
-    if (free !== undefined) return `${free.id} has room for it, but it doesn't start`;
+    if (free !== undefined) return ownTarget ?? unanswered() ?? `${free.id} has room for it, but it doesn't start`;
     // An HTTP worker may be silent while it works.
     if (able.some(({ id, running }) => running > 0 || !silent.includes(id))) return undefined;
     const names = able.slice(0, NODES_NAMED).map(({ id }) => id);

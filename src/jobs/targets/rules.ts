@@ -3,7 +3,7 @@
 import { supports } from "../../base/state-versions.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { targetOf } from "../../definition/targets.ts";
-import { specOf } from "../definition.ts";
+import { specOf, type Definition } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -11,7 +11,10 @@ import { isAtMostOnce } from "../delivery.ts";
 import { targetLimits } from "../../limits/targets.ts";
 
 export function targetOfJob(state: State, job: number, revision = state.jobs.revision[job] as number): string {
-  const definition = findDefinition(state, job, revision);
+  return targetIn(findDefinition(state, job, revision));
+}
+
+export function targetIn(definition: Definition | undefined): string {
   const spec = definition && specOf(definition);
   return spec === undefined ? "" : targetOf(spec.payload, spec.namespace);
 }

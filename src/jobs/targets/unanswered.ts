@@ -5,7 +5,11 @@ import { targetLimits } from "../../limits/targets.ts";
 import type { State } from "../state.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import type { RequestCounts } from "./requests.ts";
-import { targetOfRun } from "./rules.ts";
+import { findDefinition } from "../tables/definitionrows.ts";
+import { targetIn } from "./rules.ts";
+
+/** How many bytes of definitions may still be parsed for their targets. Users choose how large those are. */
+export type ReadBudget = { leftBytes: number };
 
 const none: RequestCounts = new Map();
 
@@ -29,9 +33,12 @@ export function unansweredAt(state: State, nowMs: number): RequestCounts {
 }
 
 /** A worker of 0.7.0 takes at most twice its slots. */
-export function freedSlots({ session, worker, slots }: NodeRow, unanswered: RequestCounts): number {
-  const max = worker === undefined || worker.offer.freesSlots === true ? targetLimits.freedMax : Math.min(slots, targetLimits.freedMax);
-  return Math.min(unanswered.get(session) ?? 0, max);
+export function freedMaxOf({ worker, slots }: NodeRow): number {
+  return worker === undefined || worker.offer.freesSlots === true ? targetLimits.freedMax : Math.min(slots, targetLimits.freedMax);
+}
+
+export function freedSlots(node: NodeRow, unanswered: RequestCounts): number {
+  return Math.min(unanswered.get(node.session) ?? 0, freedMaxOf(node));
 }
 
 /** The node, as if the requests that have freed their slots weren't running. */
@@ -40,15 +47,30 @@ export function withFreedSlots(state: State, node: NodeRow): NodeRow {
   return freed === 0 ? node : { ...node, running: node.running - freed };
 }
 
-export function targetOfRequest(state: State, slot: number): string {
-  const { targets } = state.requests;
-  let target = targets.get(slot);
-  if (target === undefined) targets.set(slot, (target = targetOfRun(state, slot)));
+/** Undefined if the budget is used up. */
+export function readTarget(state: State, job: number, revision: number, budget: ReadBudget): string | undefined {
+  if (budget.leftBytes <= 0) return undefined;
+  const definition = findDefinition(state, job, revision);
+  budget.leftBytes -= Math.max(targetLimits.readMinBytes, definition?.specJson.length ?? 0);
+  return targetIn(definition);
+}
+
+export function targetOfRequest(state: State, slot: number, budget: ReadBudget): string | undefined {
+  const { requests, live, targetWaits } = state;
+  const known = requests.targets.get(slot) ?? targetWaits.rows.get(slot)?.target;
+  const target = known ?? readTarget(state, live.job[slot] as number, live.version[slot] as number, budget);
+  requests.targets.set(slot, target);
   return target;
 }
 
-export function unansweredBy(state: State, target: string): number {
-  if (unansweredAt(state, state.clockMs).size === 0) return 0;
-  const isOfTarget = (slot: number): boolean => isUnanswered(state, slot, state.clockMs) && targetOfRequest(state, slot) === target;
-  return [...state.requests.targets.keys()].filter(isOfTarget).length;
+export function namespaceOfRequest(state: State, slot: number): string {
+  return state.classOf(state.live.job[slot] as number).spec.namespace ?? "default";
+}
+
+/** The targets of a namespace's unanswered requests. A node that hasn't needed them yet may leave out those of large definitions. */
+export function unansweredTargets(state: State, namespace = "default"): (string | undefined)[] {
+  if (unansweredAt(state, state.clockMs).size === 0) return [];
+  const budget = { leftBytes: targetLimits.readsPerViewBytes };
+  const isOwn = (slot: number): boolean => isUnanswered(state, slot, state.clockMs) && namespaceOfRequest(state, slot) === namespace;
+  return [...state.requests.targets.keys()].filter(isOwn).map((slot) => targetOfRequest(state, slot, budget));
 }

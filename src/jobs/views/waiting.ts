@@ -45,7 +45,7 @@ import { splitAbilityType } from "../../base/abilities.ts";
 import { abilityNames } from "../abilities.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isParked, targetOfJob, targetOfRun } from "../targets/rules.ts";
-import { unansweredBy, withFreedSlots } from "../targets/unanswered.ts";
+import { unansweredTargets, withFreedSlots } from "../targets/unanswered.ts";
 
 const NODES_NAMED = 3;
 export const ON_HOLD: WaitingFor = { reason: "self", text: "it is on hold until the outbox has sent its remaining rows" };
@@ -130,15 +130,20 @@ function targetWait(state: State, slot: number): WaitingFor {
 /** For a run that has a free slot, and would have started by now. `slot` is 0 for a job that is due. */
 function answerWait(state: State, job: number, slot: number): WaitingFor | undefined {
   const dueAtMs = (slot === 0 ? state.jobs.dueAtMs[job] : state.live.timerAtMs[slot]) as number;
-  const { jobType } = slot === 0 ? state.classOf(job).spec : state.classOfLive(slot);
+  const { jobType, namespace } = slot === 0 ? state.classOf(job).spec : state.classOfLive(slot);
   if (jobType !== "http" || state.requests.targets.size === 0 || dueAtMs >= state.clockMs) return undefined;
-  const text = unansweredText(state, slot === 0 ? targetOfJob(state, job) : targetOfRun(state, slot));
-  return text === undefined ? undefined : { reason: "slot", text: TARGET_WAIT + text };
+  const text = unansweredText(state, namespace, slot === 0 ? targetOfJob(state, job) : targetOfRun(state, slot));
+  return text === undefined ? undefined : { reason: "slot", text };
 }
 
-export function unansweredText(state: State, target: string): string | undefined {
-  const count = unansweredBy(state, target);
-  return count === 0 ? undefined : `${target}, which hasn't answered ${count === 1 ? "1 request" : `${count} requests`} yet`;
+/** Their number follows. */
+export const REQUESTS_WAIT = "waits behind its namespace's unanswered requests: ";
+
+export function unansweredText(state: State, namespace: string | undefined, target: string | undefined): string | undefined {
+  const all = unansweredTargets(state, namespace);
+  const own = target === undefined ? 0 : all.filter((each) => each === target).length;
+  if (own > 0) return `${TARGET_WAIT}${target}, which hasn't answered ${own === 1 ? "1 request" : `${own} requests`} yet`;
+  return all.length === 0 ? undefined : `${REQUESTS_WAIT}${all.length}, such as one to ${all[0]}`;
 }
 
 /** The hook's id follows. */

@@ -152,6 +152,8 @@ export class LineIndex {
   free(line: Line): void {
     this.freeIds.push(line.id);
     if (this.pinned.get(line.pinnedAs) === line) this.pinned.delete(line.pinnedAs);
+    // Targets can be countless.
+    if (line.needs.target !== undefined && line.flow.lines.size === 0) line.flow.share.flows.delete(line.flow.name);
   }
 }
 

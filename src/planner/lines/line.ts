@@ -130,6 +130,8 @@ export class Flow {
   needsRunRoom = false;
   /** The same for all flows whose runs need the same of a node. */
   needsName = "";
+  /** Its key in its queue's `flows`. */
+  name = "";
   /** Starts that are proposed but not yet applied. */
   inFlight = 0;
   /** For a flow whose runs use steps: the value of a shared counter when the flow last started a run. The lowest value goes next. */

@@ -62,6 +62,7 @@ export class Shares {
     const created = new Flow(share, priority, kind, isReady, needs.needsSteps === true);
     created.needsRunRoom = needsRunRoom;
     created.needsName = needsName;
+    created.name = name;
     share.flows.set(name, created);
     return created;
   }
