@@ -25,6 +25,7 @@ import type { BodyStream } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
 import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
+import { FairShare } from "./http/fair-share.ts";
 import { FORWARDED_FOR } from "./http/proxies.ts";
 import { lineIds, timeOrderedIds } from "./jobid.ts";
 import { NDJSON, PREFIX, listRoute } from "./registry.ts";
@@ -42,7 +43,7 @@ import { reasonField } from "../protocol/error-reasons.ts";
 
 export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   const window = new BulkWindow(system);
-  let open = 0;
+  const open = new FairShare(limits.bulkRequestsMax, `${limits.bulkRequestsMax} bulk requests are already open`);
   return [
     listRoute({
       method: "POST", path: `${PREFIX}/jobs/batch`, permission: "jobs:write", reach: "body", change: true, audit: "command",
@@ -53,9 +54,7 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
         const isFixed = fixedTimes(mode, header);
         const request = { backend, system, body, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header), isFixed };
         if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request);
-        if (open >= limits.bulkRequestsMax) throw new PawlError("overloaded", `${limits.bulkRequestsMax} bulk requests are already open`);
-        open++;
-        const answer = new BatchStream(system, () => body.leave()).once("close", () => open--);
+        const answer = open.stream(caller.name, () => new BatchStream(system, () => body.leave()));
         const list = new ListOfJobs(request, answer, window);
         const running = list.run();
         // Proxies such as nginx stop sending the body once the response begins. Until then, the results wait (B4).

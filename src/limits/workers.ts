@@ -14,10 +14,9 @@ export const workerLimits = {
   workerMemberSilenceMs: 5_000,
   workerReconnectMinMs: 50,
   workerReconnectMaxMs: 2_000,
-  /** The maximum message size in each direction, and how many bytes can queue up for a slow worker before it is disconnected. */
+  /** The maximum message size in each direction. */
   workerFrameMaxBytes: 4_194_304,
   memberFrameMaxBytes: 50_331_648,
-  memberWaitingMaxBytes: 50_331_648,
   workerListedMs: 600_000,
   workerTypesMax: 256,
   /** A worker offers one more type for each hook or workflow, so this leaves room for `workerTypesMax` definitions. */

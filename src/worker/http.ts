@@ -13,6 +13,7 @@ import type { KeptConnection } from "./http/connections.ts";
 import type { Sending } from "./http/exchange.ts";
 import type { System } from "../system.ts";
 import { messageOf } from "../base/errors.ts";
+import { MemoryBudget } from "../base/memory-budget.ts";
 import { limits } from "../limits.ts";
 import { checkpointText } from "../handler/values.ts";
 import { failedWith, succeeded } from "./executor.ts";
@@ -37,6 +38,7 @@ export function httpExecutor(options: GuardOptions): Executor {
   const connect = circuits.watching(guard.connect);
   const probes = new TargetProbes(system, guard.connect);
   const kept = new KeptConnections(system, connect);
+  const partialResults = new MemoryBudget(system, limits.partialResultsMaxBytes);
   const exchangeAlone = (sending: Sending): Promise<RunOutcome> => new Promise((resolve) => {
     const client = singleConnection(sending.origin, connect);
     const exchange = new Exchange(sending, (outcome) => {
@@ -71,7 +73,7 @@ export function httpExecutor(options: GuardOptions): Executor {
     if (context.signal.aborted) return failedWith(messageOf(context.signal.reason));
     const isSecret = urlSecretOf(context.payload) !== undefined;
     const watch = mayWait ? probes.watch(targetOf(context.payload, context.namespace), request.url, isSecret) : undefined;
-    const sending = { request, origin, signatures, context, circuits, system, watch };
+    const sending = { request, origin, signatures, context, circuits, partialResults, system, watch };
     return context.deliverOnce ? exchangeAlone(sending) : exchangeKept(sending);
   };
   return {

@@ -5,6 +5,7 @@ import type { IncomingMessage } from "node:http";
 import { PassThrough, type Duplex } from "node:stream";
 import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
+import { UnsentResponses } from "../../src/api/stream/unsent-responses.ts";
 import { serveRequest, WORKERS_PATH, WorkerSockets } from "../../src/api/workers/websockets.ts";
 import type { StepWrite } from "../../src/definition/steps.ts";
 import { serveUpgrades } from "../../src/api/http/upgrades.ts";
@@ -31,7 +32,7 @@ function responseTo(headers: IncomingMessage["headers"]): string {
   };
   const access = { ofHeaders: () => admin, holdOpen: () => undefined };
   const backend = { query: () => Promise.reject(new Error("nothing is asked")) };
-  const sockets = new WorkerSockets(backend, workerBackend, realSystem, access, { attached: () => true });
+  const sockets = new WorkerSockets(backend, workerBackend, realSystem, access, { attached: () => true }, new UnsentResponses(realSystem));
   let upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void = () => undefined;
   serveUpgrades({ on: (_, listener) => void (upgrade = listener) }, new Map([[WORKERS_PATH, sockets.admit.bind(sockets)]]));
   const socket = new PassThrough();

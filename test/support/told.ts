@@ -11,6 +11,7 @@ import { FaceMetrics } from "../../src/threads/facemetrics.ts";
 import { realSystem } from "../../src/system.ts";
 import { ThreadMetrics } from "../../src/threads/threadmetrics.ts";
 import { connectionMetrics } from "../../src/api/http/client-connections.ts";
+import { UnsentResponses } from "../../src/api/stream/unsent-responses.ts";
 import { LibraryStreams } from "../../src/api/stream/sockets.ts";
 import { Alone } from "./alone.ts";
 
@@ -26,9 +27,10 @@ export async function toldMetrics(): Promise<string> {
     });
     const refusals = new Refusals(realSystem, () => undefined);
     const access = refusals.text() + companyMetrics({ ok: 0 });
+    const unsent = new UnsentResponses(realSystem).metrics();
     const api = new LibraryStreams({ routes: [] } as never).metrics() + connectionMetrics({ open: 0, busy: 0, max: 1, evicted: 0 });
     const slowest = [{ jobType: "noop", medianMs: 1, p95Ms: 1 }];
-    return coreMetrics(core, slowest) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access + api;
+    return coreMetrics(core, slowest) + new ThreadMetrics("core", realSystem, []).text() + (await face.text()) + access + api + unsent;
   } finally {
     rmSync(dataDir, { recursive: true });
   }

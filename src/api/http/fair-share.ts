@@ -47,7 +47,7 @@ export class FairShare {
   }
 
   /** Opens a stream that holds one place until it closes. */
-  stream(caller: string, open: () => Readable): Readable {
+  stream<Stream extends Readable>(caller: string, open: () => Stream): Stream {
     const release = this.take(caller, 1, () => void stream.destroy());
     const stream = open();
     return stream.once("close", release);

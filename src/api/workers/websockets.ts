@@ -42,6 +42,7 @@ import { stoppedCalls } from "../../protocol/waits.ts";
 import type { WorkerOffer } from "../../jobs/attach.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
 import { MEMBER_ID } from "../schemas.ts";
+import type { UnsentResponses } from "../stream/unsent-responses.ts";
 import { validator } from "../validation.ts";
 import { OFFERED_TYPE } from "../../base/abilities.ts";
 
@@ -113,6 +114,7 @@ function sequenceOf(executionId: string): number {
 class WorkerConnection {
   readonly id: number;
   readonly socket: WebSocket;
+  readonly noteSent: () => void;
   /** The attempts that this worker may report on, by execution sequence number (S2). */
   readonly attempts = new Map<number, Attempt>();
   /** Its latest commands that have ended, oldest first. Their background processes can still write output. */
@@ -131,9 +133,10 @@ class WorkerConnection {
   bootId: string | undefined;
   heardAtMs: number;
 
-  constructor(id: number, socket: WebSocket, nowMs: number) {
+  constructor(id: number, socket: WebSocket, noteSent: () => void, nowMs: number) {
     this.id = id;
     this.socket = socket;
+    this.noteSent = noteSent;
     this.heardAtMs = nowMs;
   }
 }
@@ -144,6 +147,7 @@ export class WorkerSockets {
   private readonly system: System;
   private readonly access: Pick<Access, "ofHeaders" | "holdOpen">;
   private readonly connections: Pick<Connections, "attached">;
+  private readonly unsent: Pick<UnsentResponses, "watch">;
   private readonly sockets = new WebSocketServer({ noServer: true, perMessageDeflate: false, maxPayload: limits.workerFrameMaxBytes });
   private readonly lines = new Map<number, WorkerConnection>();
   private outgoing: FromWorker[] = [];
@@ -160,12 +164,14 @@ export class WorkerSockets {
     system: System,
     access: WorkerSockets["access"],
     connections: WorkerSockets["connections"],
+    unsent: WorkerSockets["unsent"],
   ) {
     this.backend = backend;
     this.door = door;
     this.system = system;
     this.access = access;
     this.connections = connections;
+    this.unsent = unsent;
     this.sockets.on("headers", (lines) => lines.push(`${OFFER_HEADER}: 1`));
     door.listen(
       (messages) => messages.forEach((message) => this.pass(message)),
@@ -188,13 +194,13 @@ export class WorkerSockets {
     this.door.needReady();
     if (!this.connections.attached(peer)) throw new PawlError("overloaded", "this node is at its worker limit; use another node");
     this.sockets.handleUpgrade(request, socket, head, (opened) => {
-      this.begin(opened, headers, caller.number);
+      this.begin(opened, headers, caller.number, this.unsent.watch(caller.name, opened));
       this.access.holdOpen(opened, headers, caller, () => opened.close(code.refused, "the credential is no longer valid"));
     });
   }
 
-  private begin(socket: WebSocket, headers: IncomingMessage["headers"], by: number): void {
-    const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, this.system.monotonicMs());
+  private begin(socket: WebSocket, headers: IncomingMessage["headers"], by: number, noteSent: () => void): void {
+    const conn = new WorkerConnection(1 + Math.floor(this.system.random() * CONNECTIONS), socket, noteSent, this.system.monotonicMs());
     conn.stateVersion = Number(headers[STATE_VERSION_HEADER]);
     conn.by = by;
     conn.isProxied = FORWARDED_FOR in headers;
@@ -356,10 +362,10 @@ export class WorkerSockets {
     conn.socket.close(code.refused);
   }
 
-  private send({ socket }: WorkerConnection, frame: MemberFrame): void {
+  private send({ socket, noteSent }: WorkerConnection, frame: MemberFrame): void {
     if (socket.readyState !== socket.OPEN) return;
-    if (socket.bufferedAmount > limits.memberWaitingMaxBytes) return socket.terminate(); // The worker reads too slowly (S3).
     for (const bytes of encodeMemberFrame(frame)) socket.send(bytes);
+    noteSent();
   }
 
   /** Closes all connections. The workers then reconnect to other members and keep their running attempts. */

@@ -13,6 +13,7 @@ import { isRefusedByGuard, type TargetWatch } from "./target-probes.ts";
 import { BodyReason } from "../alerts/webhook.ts";
 import { TextDecoder } from "node:util";
 import { DateTime } from "luxon";
+import type { Holder, MemoryBudget } from "../../base/memory-budget.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import { jsonOrText, RESULT_SOURCE_MAX_BYTES, resultOmitted, succeededWith, type ResultContext } from "../../handler/values.ts";
@@ -23,6 +24,7 @@ export type Sending = {
   readonly signatures: HttpRequest["headers"];
   readonly context: RunContext;
   readonly circuits: Circuits;
+  readonly partialResults: MemoryBudget;
   readonly system: System;
   /** Set if the run may wait for its target, and this attempt has sent nothing yet (H59). */
   readonly watch?: TargetWatch | undefined;
@@ -72,7 +74,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     this.outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
     this.text = new BodyText(headers, context.output);
     if (context.news !== undefined) this.reason = new BodyReason();
-    if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers);
+    if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers, context.namespace, this.sending.partialResults);
   }
 
   onResponseData(_controller: unknown, chunk: Uint8Array): void {
@@ -114,6 +116,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private end(outcome: RunOutcome, isComplete: boolean): void {
     const { ended } = this;
     this.ended = undefined;
+    this.value?.cut();
     this.sending.context.signal.removeEventListener("abort", this);
     ended?.(outcome, isComplete);
   }
@@ -214,24 +217,47 @@ export class BodyText {
   }
 }
 
-/** Buffers a response body so that it can be stored as the execution's result. */
-class BodyValue {
+/** Buffers a response body so that it can be stored as the run's result. Thousands of bodies may never end, so they share a budget. */
+class BodyValue implements Holder {
+  readonly owner: string;
   private readonly decoder: TextDecoder;
-  private text = "";
-  private bytes = 0;
+  private readonly budget: MemoryBudget;
+  /** One buffer that doubles, because a body can come a byte at a time. Undefined once it is cut. */
+  private buffer: Uint8Array | undefined = new Uint8Array(0);
+  private length = 0;
 
-  constructor(headers: ResponseHeaders) {
+  constructor(headers: ResponseHeaders, namespace: string | undefined, budget: MemoryBudget) {
+    this.owner = namespace ?? "default";
     this.decoder = decoderFor(headers) ?? new TextDecoder();
+    this.budget = budget;
+  }
+
+  bytes(): number {
+    return this.buffer?.length ?? 0;
+  }
+
+  cut(): void {
+    this.buffer = undefined;
+    this.budget.forget(this);
   }
 
   write(chunk: Uint8Array): void {
-    this.bytes += chunk.length;
-    if (this.bytes <= RESULT_SOURCE_MAX_BYTES) this.text += this.decoder.decode(chunk, { stream: true });
+    const at = this.length;
+    this.length += chunk.length;
+    if (this.length > RESULT_SOURCE_MAX_BYTES) this.cut();
+    if (this.buffer === undefined) return;
+    if (this.length <= this.buffer.length) return this.buffer.set(chunk, at);
+    const larger = new Uint8Array(Math.min(Math.max(this.length, 2 * at), RESULT_SOURCE_MAX_BYTES));
+    larger.set(this.buffer);
+    larger.set(chunk, at);
+    this.buffer = larger;
+    this.budget.note(this);
   }
 
   outcome(context: ResultContext): RunOutcome {
-    if (this.bytes > RESULT_SOURCE_MAX_BYTES) return resultOmitted(`the response is too large (${this.bytes} bytes)`, context);
-    return succeededWith(jsonOrText(this.text + this.decoder.decode()), context);
+    if (this.length > RESULT_SOURCE_MAX_BYTES) return resultOmitted(`the response is too large (${this.length} bytes)`, context);
+    if (this.buffer === undefined) return resultOmitted("the node had no room for it, because too many responses were unfinished", context);
+    return succeededWith(jsonOrText(this.decoder.decode(this.buffer.subarray(0, this.length))), context);
   }
 }
 
