@@ -1,7 +1,8 @@
 // Bounds the memory that slow peers can tie up. Beyond the budget, the owner who has the most loses first: those of its buffers that have
 // stalled, and then the largest. Cutting the oldest instead would let no transfer finish while the budget is full of healthy ones.
 
-type Timers = { after(delayMs: number, run: () => void): { unref?(): void } };
+type Timer = { cancel(): void; unref?(): void };
+type Timers = { after(delayMs: number, run: () => void): Timer };
 
 /** A buffer. It is asked for its size, so one that has drained or closed needn't say so. */
 export type Holder = { readonly owner: string; bytes(): number; cut(): void };
@@ -22,7 +23,7 @@ export class MemoryBudget {
   private readonly maxBytes: number;
   private readonly stalledBytes: number;
   private readonly entries = new Map<Holder, Entry>();
-  private isLooking = false;
+  private looking: Timer | undefined;
 
   /** Each buffer that has stalled costs `stalledBytes` more. */
   constructor(system: Timers, maxBytes: number, stalledBytes = 0) {
@@ -46,6 +47,9 @@ export class MemoryBudget {
     if (entry === undefined) return;
     this.usedBytes -= this.costOf(entry);
     this.entries.delete(holder);
+    if (this.entries.size > 0) return;
+    this.looking?.cancel();
+    this.looking = undefined;
   }
 
   private costOf({ bytes, idleLooks }: Entry): number {
@@ -61,15 +65,14 @@ export class MemoryBudget {
   }
 
   private lookLater(): void {
-    if (this.isLooking || this.entries.size === 0) return;
-    this.isLooking = true;
-    const look = (): void => {
-      this.isLooking = false;
+    if (this.looking !== undefined || this.entries.size === 0) return;
+    this.looking = this.system.after(LOOK_MS, () => {
+      this.looking = undefined;
       for (const entry of this.entries.values()) this.resize(entry, entry.holder.bytes(), 1);
       if (this.usedBytes > this.maxBytes) this.makeRoom();
       this.lookLater();
-    };
-    this.system.after(LOOK_MS, look).unref?.();
+    });
+    this.looking.unref?.();
   }
 
   private makeRoom(): void {

@@ -402,7 +402,7 @@ test("a sender may send all before it reads; one that never reads is given up", 
   socket.pause();
   socket.write(list);
   await until("all is done", () => backend.jobs.size === 100_000);
-  await until("the reader is waited for", () => system.timersLeft === 1);
+  await until("the reader is waited for, and what it hasn't read is watched", () => system.timersLeft === 2);
   system.advance(limits.bulkReaderMs);
   await until("no more", () => system.timersLeft === 0);
   socket.resume();

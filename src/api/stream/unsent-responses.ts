@@ -44,8 +44,8 @@ export class UnsentResponses {
       cut: () => void channel.destroy(),
     };
     response.once("close", () => this.budget.forget(holder));
-    source?.on("pause", () => this.budget.note(holder));
-    this.budget.note(holder);
+    if (source === undefined) this.budget.note(holder);
+    else source.on("pause", () => this.budget.note(holder));
   }
 
   /** Returns the function to call after each message to the socket. */
