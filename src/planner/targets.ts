@@ -21,7 +21,14 @@ import { ALL_TARGETS, NEW_TARGETS, type SlowTargets } from "./placement/slow-tar
 type Usable = (session: number) => boolean;
 type Report = { readonly targets: ReadonlySet<string>; readonly atMs: number };
 /** The first run of a line. `nodes` are those that it may use, if some report its target. */
-type Considered = { readonly line: RunLine; readonly item: number; target?: string | undefined; isUnread?: boolean; nodes?: readonly NodeRow[]; mayPark?: boolean };
+type Considered = {
+  readonly line: RunLine;
+  readonly item: number;
+  target?: string | undefined;
+  isUnread?: boolean;
+  nodes?: readonly NodeRow[];
+  mayPark?: boolean;
+};
 /** Of the nodes that can take a run: those that support the field, and those of them that may reach its target. */
 type Reach = { readonly able: readonly NodeRow[]; readonly reaching: readonly NodeRow[] };
 

@@ -6,7 +6,7 @@ import http2 from "node:http2";
 import { connect, type AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { fastify, type FastifyInstance } from "fastify";
+import { fastify } from "fastify";
 import { WebSocket, WebSocketServer } from "ws";
 import { createApi } from "../../src/api/server.ts";
 import { UnsentResponses } from "../../src/api/stream/unsent-responses.ts";
@@ -26,7 +26,8 @@ function figure(metrics: string, name: string): number {
 /** Has room for three bodies. The query names the caller. */
 async function serve(t: TestContext, isHttp2: boolean): Promise<{ port: number; unsent: UnsentResponses; sent: string[] }> {
   const unsent = new UnsentResponses(new TestSystem(), 3.9 * BODY.length);
-  const app = fastify({ ...(isHttp2 && { http2: true }), forceCloseConnections: true }) as unknown as FastifyInstance;
+  const transport: object = { http2: isHttp2 };
+  const app = fastify({ ...transport, forceCloseConnections: true });
   const sent: string[] = [];
   app.addHook("onSend", (request, reply, body, write) => {
     unsent.send((request.query as { by: string }).by, reply, body, write);

@@ -98,6 +98,9 @@ export const bounds: readonly Bound[] = [
   bound("open HTTP worker calls per node", "takeCallsMax", "overloaded"),
   bound("open calls per HTTP worker and node", "takeCallsPerWorkerMax", { text: "the oldest is refused as `overloaded`" }),
   bound("stored response of an HTTP job", "responseMaxBytes", { text: "the rest is read and discarded" }),
+  bound("unfinished responses that a node holds as HTTP jobs' results", "partialResultsMaxBytes", {
+    text: "results of the namespace that has the most are omitted",
+  }),
   bound("stored output per attempt and stream", "outputMaxBytes", { text: "the middle is dropped and counted" }),
   bound("error text of an attempt", "errorTextMaxBytes", { text: "it is truncated" }),
   bound("changes queued at the leader", "proposalsWaitingMax", "overloaded"),
@@ -110,7 +113,10 @@ export const bounds: readonly Bound[] = [
   bound("events kept for resuming a stream", "eventsKeptMax", "gone"),
   bound("characters in a search", "searchMaxChars", "invalid"),
   bound("jobs or runs per page", "pageMax", "invalid"),
-  bound("concurrent batch requests per node", "bulkRequestsMax", "overloaded"),
+  bound("concurrent batch requests per node", "bulkRequestsMax", SHARED),
+  bound("unread responses per node, or half as much with under 1 GiB of memory", "unsentMaxBytes", {
+    text: "connections of the caller who has the most are cut",
+  }),
 ];
 
 // oxfmt-ignore

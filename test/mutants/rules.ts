@@ -64,7 +64,7 @@ export const timelines: readonly string[] = [
   ...lettered("H55", "b"),
   ...lettered("H56", "g"),
   ...lettered("H57", "g"),
-  ...lettered("H58", "f"),
+  ...lettered("H58", "g"),
   ...lettered("H59", "i"),
   ...lettered("H60", "c"),
   ...lettered("H61", "g"),

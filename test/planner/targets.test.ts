@@ -309,7 +309,8 @@ test("H58g: a plan reads only so much of a backlog that hangs, and goes on to ot
   gateway.after(targetLimits.unansweredMs);
   const writer = new BulkWriter();
   const payload = { url: "http://hung.test/", body: "x".repeat(targetLimits.readsPerPlanBytes / 10) };
-  for (let number = 0; number < 50; number++) writer.add(`large.${number}`, spec(at(machine.clockMs), { ...waiting, ...byDefault }, { payload }));
+  for (let number = 0; number < 50; number++)
+    writer.add(`large.${number}`, spec(at(machine.clockMs), { ...waiting, ...byDefault }, { payload }));
   const other = { ...waiting, ...byDefault, namespace: "other", queue: "other" };
   writer.add("up.0", spec(at(machine.clockMs), other, { namespace: "other", payload: { url: "http://up.test/" } }));
   gateway.change({ kind: "create_many", batch: writer.take() });

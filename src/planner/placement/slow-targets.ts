@@ -8,7 +8,14 @@
 import { ResultCursor, resultOutcome } from "../../jobs/items.ts";
 import type { State } from "../../jobs/state.ts";
 import type { NodeRow } from "../../jobs/tables/nodes.ts";
-import { freedMaxOf, freedSlots, isUnanswered, namespaceOfRequest, targetOfRequest, type ReadBudget } from "../../jobs/targets/unanswered.ts";
+import {
+  freedMaxOf,
+  freedSlots,
+  isUnanswered,
+  namespaceOfRequest,
+  targetOfRequest,
+  type ReadBudget,
+} from "../../jobs/targets/unanswered.ts";
 import { limits } from "../../limits.ts";
 import { targetLimits } from "../../limits/targets.ts";
 import { add, type Reserved } from "./reserved.ts";

@@ -74,7 +74,8 @@ export class Exchange implements Dispatcher.DispatchHandler {
     this.outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
     this.text = new BodyText(headers, context.output);
     if (context.news !== undefined) this.reason = new BodyReason();
-    if (this.outcome.ok && context.keepsResult === true) this.value = new BodyValue(headers, context.namespace, this.sending.partialResults);
+    if (this.outcome.ok && context.keepsResult === true)
+      this.value = new BodyValue(headers, context.namespace, this.sending.partialResults);
   }
 
   onResponseData(_controller: unknown, chunk: Uint8Array): void {
