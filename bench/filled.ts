@@ -4,7 +4,7 @@
 //      only: those before are dropped behind a checkpoint anyway, and stand there without their data.
 // (F2) The jobs are those of the mix (mix.ts).
 
-import { makeDataDir } from "../src/config/identity.ts";
+import { claimIdentity } from "../src/config/identity.ts";
 import { encodeMembership } from "../src/raft/membership.ts";
 import { encodePlace } from "../src/cluster/members/members.ts";
 import { openStored } from "../src/cluster/recovery/stored.ts";
@@ -71,7 +71,7 @@ const classes = {
 
 /** Fills a directory that holds nothing yet. */
 export async function fill(dataDir: string, filling: Filling): Promise<void> {
-  makeDataDir(dataDir, filling.cluster, filling.node);
+  claimIdentity(dataDir, filling.cluster, filling.node);
   const disk = new LevelDisk(dataDir, (run) => void setImmediate(run));
   const capacity = { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax };
   const stored = await openStored(disk, capacity, (run) => void setImmediate(run), (marks) => HistoryStore.open(disk.files, 0, marks));

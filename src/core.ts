@@ -11,7 +11,7 @@ import { sendable } from "./cluster/port.ts";
 import type { CoreOptions, CoreToFace, FaceToCore } from "./cluster/port.ts";
 import type { PeerTransport } from "./cluster/transport.ts";
 import { readAdminToken } from "./config/admin-token.ts";
-import { noteAccepted, noteJoinedCluster } from "./config/identity.ts";
+import { logEndNote, noteAccepted, noteJoinedCluster } from "./config/identity.ts";
 import { Timings } from "./cluster/figures/timings.ts";
 import { RESTORED_PREFIX } from "./jobs/access/logins.ts";
 import { maxStateVersion } from "./jobs/versions.ts";
@@ -93,7 +93,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
     (level: "info" | "warn") =>
     (fields: object, message: string): void =>
       post({ kind: "log", level, message, fields: { ...fields } });
-  const disk = new LevelDisk(options.dataDir, (run) => realSystem.soon(run), options.writeBufferMaxBytes);
+  const disk = new LevelDisk(options.dataDir, (run) => realSystem.soon(run), options.writeBufferMaxBytes, logEndNote(options.dataDir));
   const timings = new Timings();
   const thread = new ThreadMetrics("core", realSystem, timings.all, options.isOfNodeAlone);
   thread.start();
@@ -122,7 +122,7 @@ async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): 
   const clusterKey = new ClusterKey({
     system: realSystem,
     self: options.node,
-    file: clusterKeyFile(options.dataDir),
+    file: clusterKeyFile(options.dataDir, log("warn")),
     keeper: () => host.assembled?.replica,
     send: (to, message) => send(to, "control", message),
     changed: (keys) => {

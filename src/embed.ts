@@ -62,8 +62,8 @@ export async function createNode(options: EmbedOptions): Promise<EmbeddedNode> {
   const config = configOf(options, dataDir);
   const listens = options.listen !== undefined || options.configFile !== undefined;
   const start = (settings: Config, door?: Door): Promise<RunningNode> => {
-    makeAdminToken(settings.auth.adminTokenFile);
-    return startNode(settings, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2, door });
+    const isTokenNew = makeAdminToken(settings.auth.adminTokenFile);
+    return startNode(settings, { system: realSystem, handlers: options.handlers, listen: listens, logFd: 2, door, isTokenNew });
   };
   const report = (message: string): void => (options.logLevel === "silent" ? undefined : printNotice(message));
   const restarts = options.restartOnFailure === true;

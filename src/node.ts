@@ -20,6 +20,7 @@ import { giveBackFreed, withholdDescriptors } from "./base/children.ts";
 import { PawlError } from "./base/errors.ts";
 import { freeSpaceOf, scaleOf } from "./base/freespace.ts";
 import { startThread } from "./base/packed.ts";
+import { orElse } from "./base/values.ts";
 import { version } from "./base/version.ts";
 import { AdminTokenWatch } from "./threads/admintokenwatch.ts";
 import { CertificateWatch } from "./threads/certificatewatch.ts";
@@ -34,7 +35,7 @@ import type { CoreOptions } from "./cluster/port.ts";
 import type { Config } from "./config/config.ts";
 import { readAuthorities } from "./config/authorities.ts";
 import { exposures, exposureSamples, makePrivate, secretFilesOf } from "./config/exposure.ts";
-import { claimIdentity, makeDataDir } from "./config/identity.ts";
+import { claimIdentity, isClaimed, makeDataDir, noteStop } from "./config/identity.ts";
 import type { Claim } from "./config/identity.ts";
 import { advisedFor } from "./config/damage-advice.ts";
 import { keys, type KeySpec } from "./config/keys.ts";
@@ -43,8 +44,10 @@ import { checkStandstill, writeStandstill } from "./config/standstill.ts";
 import { checkLimits } from "./limitchecks.ts";
 import { limits } from "./limits.ts";
 import { loadTls } from "./net/certificates.ts";
+import { someDataIn } from "./storage/copies/aside.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import type { Hold } from "./storage/disk/hold.ts";
+import { quarantined } from "./storage/quarantine.ts";
 import type { System } from "./system.ts";
 import type { Investigate } from "./worker/alerts/context.ts";
 import { openExecutors } from "./worker/executor-host.ts";
@@ -73,6 +76,8 @@ export type NodeOptions = {
   readonly core?: Worker | undefined;
   /** False when the HTTP API is only spoken to through `client`. */
   readonly listen?: boolean | undefined;
+  /** The admin token's file was missing, and has just been made. */
+  readonly isTokenNew?: boolean | undefined;
   /** The process is this node and nothing else: V8 is set for it. */
   readonly isOfNodeAlone?: boolean | undefined;
 };
@@ -109,7 +114,10 @@ export async function startNode(config: Config, options: NodeOptions): Promise<R
   const hold = await holdDirectory(dataDir);
   try {
     checkStandstill(dataDir);
-    return await startHeld(config, options, hold);
+    if (isClaimed(dataDir)) return await startHeld(config, options, hold);
+    const data = someDataIn(dataDir);
+    if (data !== undefined) throw quarantined(join(dataDir, "identity.json"), `the file is missing, although the directory has ${data}`);
+    return await startHeld(config, { ...options, isTokenNew: false }, hold);
   } catch (error) {
     await hold.release();
     throw advisedFor(config, error);
@@ -125,6 +133,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   const admin = new AdminTokenWatch(config.auth.adminTokenFile, system, logger);
   clusterKeyFile(config.node.dataDir).read();
   const files = openOutputFiles({ folder: join(config.node.dataDir, "output"), maxBytes: config.worker.outputMib * MIB, system, logger });
+  warnOfLosses(config, options, claim, files?.size ?? Infinity, logger);
   const outputs = new OutputStore(undefined, undefined, files, system);
   const executors = await executorsOf(config, options, logger);
   const vault = new Vault();
@@ -138,15 +147,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
   });
   link.serve(runner, outputs, vault);
   openExecutors(executors, link);
-  const about = {
-    droppedLogLines: () => logOutput.dropped,
-    certificateExpiresAtMs: () => certificates.end?.expiresAtMs,
-    warnings: () => [...exposureSamples(config), ["unused_certificate", Number(certificates.unused !== undefined)] as const],
-    openCircuits: () => executors.get("http")?.restingCount?.() ?? 0,
-    missedHeartbeats: () => runner.silenced,
-    outputs: () => ({ keptBytes: files?.size ?? outputs.size, droppedBytes: files?.droppedBytes ?? 0 }), isOfNodeAlone,
-  };
-  const metrics = new FaceMetrics(system, runner.lateness, config.node.dataDir, about);
+  const metrics = faceMetricsOf(config, options, { logOutput, certificates, executors, runner, files, outputs });
   const exposed = new ExposureWatch(() => exposures(config), system, logger);
   const watches = [metrics, certificates, exposed, admin];
   const backend: Backend = backendOf(config, link, executors, metrics, investigate);
@@ -172,6 +173,7 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     const end = async (how: "in_order" | "at_once"): Promise<void> => {
       await stopNode(how, running, link, runner, watches, logger, config.worker.graceMs, system);
       await files?.stop();
+      if (how === "in_order") noteLeft(config, files?.size ?? 0);
       await hold.release();
       await logOutput.close(system);
     };
@@ -185,6 +187,37 @@ async function startHeld(config: Config, options: NodeOptions, hold: Hold): Prom
     await link.terminate();
     throw error;
   }
+}
+
+type MeasuredParts = {
+  readonly logOutput: LogOutput; readonly certificates: CertificateWatch; readonly executors: ReadonlyMap<string, Executor>;
+  readonly runner: Runner; readonly files: ReturnType<typeof openOutputFiles>; readonly outputs: OutputStore;
+};
+
+function faceMetricsOf(config: Config, { system, isOfNodeAlone }: NodeOptions, parts: MeasuredParts): FaceMetrics {
+  const { logOutput, certificates, executors, runner, files, outputs } = parts;
+  return new FaceMetrics(system, runner.lateness, config.node.dataDir, {
+    droppedLogLines: () => logOutput.dropped,
+    certificateExpiresAtMs: () => certificates.end?.expiresAtMs,
+    warnings: () => [...exposureSamples(config), ["unused_certificate", Number(certificates.unused !== undefined)] as const],
+    openCircuits: () => executors.get("http")?.restingCount?.() ?? 0,
+    missedHeartbeats: () => runner.silenced,
+    outputs: () => ({ keptBytes: files?.size ?? outputs.size, droppedBytes: files?.droppedBytes ?? 0 }), isOfNodeAlone,
+  });
+}
+
+/** A full disk may refuse the note, which only costs the next start its warning. */
+function noteLeft({ node, tls }: Config, outputBytes: number): void {
+  orElse(() => noteStop(node.dataDir, { outputBytes, hasTls: tls !== undefined }), undefined);
+}
+
+/** A node can start without these files, and an operator may have deleted them on purpose (H8). */
+function warnOfLosses({ node, auth, tls }: Config, options: NodeOptions, { left }: Claim, outputBytes: number, logger: Logger): void {
+  const lostBytes = (left?.outputBytes ?? 0) - outputBytes;
+  const warn = (file: string, what: string): void => logger.warn({ file }, what);
+  if (lostBytes > 0) warn(join(node.dataDir, "output"), `${lostBytes} bytes of run output were deleted while the node was stopped`);
+  if (left?.hasTls === true && tls === undefined) warn(join(node.dataDir, "tls"), "the certificates are gone, so this node has no TLS");
+  if (options.isTokenNew === true) warn(auth.adminTokenFile, "the admin token's file was missing, so Pawl made a new token");
 }
 
 function begun(thread: Worker, options: CoreOptions): Worker {

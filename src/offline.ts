@@ -18,19 +18,20 @@ import type { RestoredBackup } from "./cluster/recovery/offlinerestore.ts";
 import { discardRebuilt, rebuild, rebuiltIn, swapRebuilt } from "./storage/copies/salvage.ts";
 import { Remains } from "./cluster/recovery/remains.ts";
 import type { Config } from "./config/config.ts";
-import { claimRejoining, claimRestored, isClaimed, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
+import { claimRebuilt, claimRejoining, claimRestored, isClaimed, logEndNote, makeDataDir, noteJoinedCluster } from "./config/identity.ts";
 import type { Contact } from "./config/identity.ts";
-import { ACCEPT_DAMAGE, advised, isDamage } from "./config/damage-advice.ts";
+import { ACCEPT_DAMAGE, advised, isDamage, PRICE_OF_DAMAGE } from "./config/damage-advice.ts";
 import { isSoleMember } from "./config/known-members.ts";
 import { checkStandstill, clearStandstill, readStandstill, writeStandstill } from "./config/standstill.ts";
 import { RESTORED_PREFIX } from "./jobs/access/logins.ts";
 import { limits } from "./limits.ts";
 import { backupLimits } from "./limits/backups.ts";
-import { setAside, takeOut } from "./storage/copies/aside.ts";
+import { setAside, someDataIn, takeOut } from "./storage/copies/aside.ts";
 import { bodiesIn, refuseLost } from "./storage/copies/backup-objects.ts";
 import { BackupFile } from "./storage/copies/backup.ts";
 import type { BackupSource, BackupSummary } from "./storage/copies/backup.ts";
 import { ROWS_DIFFER } from "./storage/copies/row-ledger.ts";
+import type { LogEndNote } from "./storage/disk.ts";
 import { holdDirectory } from "./storage/disk/hold.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import type { System } from "./system.ts";
@@ -145,14 +146,14 @@ type Decide = (remains: Remains, check: RecoveryCheck) => boolean;
  */
 export async function recover(config: Config, options: RecoverOptions, system: System, decide: Decide): Promise<boolean> {
   const { dataDir } = config.node;
-  if (!isClaimed(dataDir)) throw new PawlError("config", `${dataDir} contains no node data; use the data directory of a surviving member`);
-  return onDirectory(config, system, async (use) => {
+  if (isBlank(dataDir)) throw new PawlError("config", `${dataDir} contains no node data; use the data directory of a surviving member`);
+  const run = async (use: DiskUse): Promise<boolean> => {
     const [begun, heir] = [readStandstill(dataDir), heirOf(config, options, system)];
     if (begun?.by === "recover" && begun.aside !== undefined) {
       if (options.isDryRun) throw new PawlError("conflict", "an earlier recovery didn't finish; to finish it, run this again with --yes");
-      await swapRebuilt(dataDir, begun.aside);
-      clearStandstill(dataDir);
+      await takeRebuilt(config, begun.aside, heir.atMs);
     }
+    if (!isClaimed(dataDir) && options.acceptDamage !== true) throw refusedLoss(`${dataDir}/identity.json is missing`);
     if (begun?.by !== "damage") checkStandstill(dataDir);
     discardRebuilt(dataDir);
     try {
@@ -163,8 +164,18 @@ export async function recover(config: Config, options: RecoverOptions, system: S
       if (!isSoleMember(config)) throw new PawlError(error.code, `${error.message}. ${next}`, { cause: error });
       await use.disk.close();
     }
-    return recoverRebuilt(dataDir, use, heir, stamped("damaged", system), decide);
-  });
+    return recoverRebuilt(config, use, heir, stamped("damaged", system), decide);
+  };
+  return onDirectory(config, system, run, logEndNote(dataDir));
+}
+
+function isBlank(dataDir: string): boolean {
+  return !isClaimed(dataDir) && someDataIn(dataDir) === undefined;
+}
+
+function refusedLoss(why: string): PawlError {
+  const next = `Restore a backup, or add --accept-damage to go on with what is left. Then ${PRICE_OF_DAMAGE}`;
+  return new PawlError("quarantined", `${why}, so acknowledged changes may be lost. Nothing was changed. ${next}`);
 }
 
 async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: Decide): Promise<boolean> {
@@ -178,16 +189,18 @@ async function recoverInPlace(config: Config, use: DiskUse, heir: Heir, decide: 
   throw new PawlError("quarantined", ROWS_DIFFER);
 }
 
-async function recoverRebuilt(dataDir: string, use: DiskUse, heir: Heir, aside: string, decide: Decide): Promise<boolean> {
+async function recoverRebuilt(config: Config, use: DiskUse, heir: Heir, aside: string, decide: Decide): Promise<boolean> {
+  const { dataDir } = config.node;
   const disk = new LevelDisk(rebuiltIn(dataDir), use.soon);
   const beyondRepair = (error: unknown): never => {
     throw advised(error, "this data can't be rebuilt, so restore a backup with `pawl restore --replace`");
   };
   let isForced = false;
   try {
-    const rowsDiffer = await rebuild(dataDir, use.disk.databases(), disk).catch(beyondRepair);
+    const { lostEnd, rowsDiffer } = await rebuild(dataDir, use.disk, disk).catch(beyondRepair);
     if (heir.acceptDamage === true) await mend({ ...use, disk }).catch(beyondRepair);
     const remains = await Remains.open({ ...use, disk }, heir).catch(beyondRepair);
+    if (lostEnd !== undefined && heir.acceptDamage !== true) throw refusedLoss(lostEnd);
     if (rowsDiffer && heir.acceptDamage !== true) {
       throw new PawlError("quarantined", `${ROWS_DIFFER}. Nothing was changed. Restore a backup, or add ${ACCEPT_DAMAGE}`);
     }
@@ -198,9 +211,14 @@ async function recoverRebuilt(dataDir: string, use: DiskUse, heir: Heir, aside: 
   }
   if (!isForced) return false;
   writeStandstill(dataDir, { atMs: heir.atMs, reason: "a recovery was started here and didn't finish", by: "recover", aside });
-  await swapRebuilt(dataDir, aside);
-  clearStandstill(dataDir);
+  await takeRebuilt(config, aside, heir.atMs);
   return true;
+}
+
+async function takeRebuilt({ node: { dataDir, id }, cluster }: Config, aside: string, atMs: number): Promise<void> {
+  await swapRebuilt(dataDir, aside);
+  claimRebuilt(dataDir, cluster.name, id, cluster.join, atMs);
+  clearStandstill(dataDir);
 }
 
 async function forceIf(isWanted: boolean, remains: Remains, dataDir: string): Promise<boolean> {
@@ -224,7 +242,7 @@ export async function resync(
 ): Promise<string | undefined> {
   const { dataDir, id } = config.node;
   // Certificates alone are what a member has after its disk was replaced. Without them, the directory is probably the wrong one.
-  if (!isClaimed(dataDir) && config.tls === undefined) {
+  if (isBlank(dataDir) && config.tls === undefined) {
     throw new PawlError("config", `${dataDir} contains no node data; to add a new node, use \`pawl start --join\``);
   }
   return onDirectory(config, system, async (use) => {
@@ -252,12 +270,12 @@ function stamped(name: string, system: System): string {
 }
 
 /** (O1) */
-async function onDirectory<T>(config: Config, system: System, run: (use: DiskUse) => Promise<T>): Promise<T> {
+async function onDirectory<T>(config: Config, system: System, run: (use: DiskUse) => Promise<T>, logEnd?: LogEndNote): Promise<T> {
   const { dataDir, id } = config.node;
   makeDataDir(dataDir, config.cluster.name, id);
   const hold = await holdDirectory(dataDir);
   const soon = (then: () => void): void => system.soon(then);
-  const disk = new LevelDisk(dataDir, soon);
+  const disk = new LevelDisk(dataDir, soon, Infinity, logEnd);
   try {
     const capacity = { jobsMax: limits.jobsMax, liveMax: limits.liveExecutionsMax, jobRoom: config.storage.jobCapacity };
     return await run({ disk, soon, capacity });

@@ -114,9 +114,9 @@ async function startOnce(config: Config, opened: Door | undefined, system: Syste
   const core = startThread("core");
   const door = opened ?? (await doorOf(config));
   try {
-    makeAdminToken(config.auth.adminTokenFile);
+    const isTokenNew = makeAdminToken(config.auth.adminTokenFile);
     const { startNode } = await loadNode(system);
-    return await startNode(config, { system, core, door, isOfNodeAlone: true });
+    return await startNode(config, { system, core, door, isTokenNew, isOfNodeAlone: true });
   } catch (error) {
     door?.close();
     await core.terminate();

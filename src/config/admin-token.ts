@@ -43,9 +43,12 @@ function tokensInFile(file: string): readonly string[] {
   return tokens;
 }
 
-/** Makes the token that the settings allow to be absent: 32 random bytes in a file of the owner alone, never over another one. */
-export function makeAdminToken(file: string): void {
-  if (existsSync(file)) return;
+/**
+ * Makes the token that the settings allow to be absent: 32 random bytes in a file of the owner alone, never over another one. Returns
+ * whether the file was missing.
+ */
+export function makeAdminToken(file: string): boolean {
+  if (existsSync(file)) return false;
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const fresh = `${file}.${process.pid}`;
   const { randomBytes } = process.getBuiltinModule("node:crypto");
@@ -57,4 +60,5 @@ export function makeAdminToken(file: string): void {
   } finally {
     rmSync(fresh);
   }
+  return true;
 }

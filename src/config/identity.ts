@@ -7,15 +7,28 @@
 // (I4) A node that joins a restored cluster notes that cluster's id: the first state that it gets may still have the old one.
 // (I5) A founder's directory is new until another node has accepted it, however often it starts.
 // (I6) A resync notes the members that the settings lack. Without data, a node can only find the cluster through members it knows.
+// The file also notes what the directory must still hold (H8). Earlier releases drop those fields whenever they write it, so a note never
+// outlives a start, resync or restore by a release that doesn't keep it up.
 
-import { mkdirSync, readFileSync, statSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, statSync } from "node:fs";
+import { open, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { checkedJson, soundJson } from "../base/one-bit.ts";
 import { messageOf, PawlError } from "../base/errors.ts";
 import { syncDir, writeDurably } from "./durable.ts";
 
 /** A member, with its peer host and port. */
 export type Contact = { readonly id: string; readonly host: string; readonly port: number; readonly api: string };
+
+/** A durable write of the Raft log, and the number of its segment. */
+type NotedLogEnd = { readonly segment: number; readonly write: number };
+
+/** What the node left at a clean stop, of the files that it can start without. */
+export type LeftAtStop = { readonly outputBytes: number; readonly hasTls: boolean };
+
+/** A restore, resync or recovery leaves a log that isn't empty. */
+const FIRST_WRITE: NotedLogEnd = { segment: 1, write: 1 };
 
 type Identity = {
   readonly cluster: string;
@@ -28,6 +41,8 @@ type Identity = {
   readonly joinedClusterId?: string | undefined;
   /** (I6) */
   readonly contacts?: readonly Contact[];
+  readonly logEnd?: NotedLogEnd;
+  readonly left?: LeftAtStop | undefined;
 };
 
 export type Claim = {
@@ -41,6 +56,7 @@ export type Claim = {
   readonly joinedClusterId?: string;
   /** (I6) */
   readonly contacts?: readonly Contact[];
+  readonly left?: LeftAtStop;
 };
 
 /** Throws PawlError("config") when the directory belongs to another cluster or node, or is not one. Reads only. */
@@ -113,14 +129,21 @@ function attempt<T>(dataDir: string, run: () => T): T {
 /** Claims a directory with restored data. `joined`: the node's settings say to join, and it must still start with them. */
 export function claimRestored(dataDir: string, cluster: string, node: string, joined: boolean): void {
   const incarnation = readIdentity(dataDir)?.incarnation ?? 0;
-  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, ...(joined && { joined }) }));
+  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, ...(joined && { joined }), logEnd: FIRST_WRITE }));
+}
+
+/** Claims a directory whose log was rebuilt, and may be shorter. If its identity is lost, incarnations go on above all earlier ones. */
+export function claimRebuilt(dataDir: string, cluster: string, node: string, joined: boolean, atMs: number): void {
+  const known = readIdentity(dataDir) ?? { cluster, node, incarnation: Math.floor(atMs / 1000), ...(joined && { joined }) };
+  attempt(dataDir, () => write(dataDir, { ...known, logEnd: FIRST_WRITE }));
 }
 
 /** Makes the directory that of a node which joins anew, above all incarnations that it had (I3). */
 export function claimRejoining(dataDir: string, cluster: string, node: string, atMs: number, contacts: readonly Contact[]): void {
   const before = readIdentity(dataDir)?.incarnation ?? 0;
   const incarnation = Math.max(before, Math.floor(atMs / 1000)) + 1;
-  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, joined: true, ...(contacts.length > 0 && { contacts }) }));
+  const noted = { ...(contacts.length > 0 && { contacts }), logEnd: FIRST_WRITE };
+  attempt(dataDir, () => write(dataDir, { cluster, node, incarnation, joined: true, ...noted }));
 }
 
 /** (I4) Undefined takes the note away. */
@@ -135,12 +158,35 @@ export function noteAccepted(dataDir: string): void {
   if (known?.isNew) attempt(dataDir, () => write(dataDir, { ...known, isNew: undefined }));
 }
 
+export function noteStop(dataDir: string, left: LeftAtStop): void {
+  const known = readIdentity(dataDir);
+  if (known && (left.hasTls || left.outputBytes > 0)) attempt(dataDir, () => write(dataDir, { ...known, left }));
+}
+
+/** Keeps the end of the log in this file. A write doesn't hold up the thread, and puts the file back if somebody has deleted it. */
+export function logEndNote(dataDir: string): { read(): NotedLogEnd | undefined; write(logEnd: NotedLogEnd): Promise<void> } {
+  const file = join(dataDir, "identity.json");
+  let known: Identity | undefined;
+  const current = (): Identity | undefined => (known = readIdentity(dataDir) ?? known);
+  const note = async (logEnd: NotedLogEnd): Promise<void> => {
+    const before = current();
+    if (before === undefined) return;
+    await writeFile(`${file}.next`, checkedJson({ ...before, logEnd }), { mode: 0o600, flush: true });
+    // The other writers of the file don't wait for this one.
+    if (!isDeepStrictEqual(current(), before)) return note(logEnd);
+    renameSync(`${file}.next`, file);
+    const folder = await open(dataDir, "r");
+    await folder.sync().finally(() => folder.close());
+  };
+  return { read: () => current()?.logEnd, write: note };
+}
+
 function raise(dataDir: string, before: Identity): Claim {
-  const { joinedClusterId, isNew, contacts } = before;
+  const { joinedClusterId, isNew, contacts, left } = before;
   const incarnation = before.incarnation + 1;
-  write(dataDir, { ...before, incarnation });
+  write(dataDir, { ...before, incarnation, left: undefined });
   const joined = before.joined === true;
-  const noted = { ...(joinedClusterId !== undefined && { joinedClusterId }), ...(contacts && { contacts }) };
+  const noted = { ...(joinedClusterId !== undefined && { joinedClusterId }), ...(contacts && { contacts }), ...(left && { left }) };
   return { incarnation, joined, ...(isNew && { isNew }), ...noted };
 }
 
@@ -161,18 +207,20 @@ function readIdentity(dataDir: string): Identity | undefined {
 }
 
 function damaged(file: string): never {
-  throw new PawlError("config", `${file} is damaged, so it is unknown which node owns this data`);
+  const next = "put back a copy, or remove the file and start the node, which then names the way on";
+  throw new PawlError("config", `${file} is damaged, so it is unknown which node owns this data; ${next}`);
 }
 
 function parseIdentity(text: string): Identity | undefined {
   try {
     const value: Partial<Record<keyof Identity, unknown>> | null = JSON.parse(text);
-    const { cluster, node, incarnation, joined, joinedClusterId, isNew, contacts } = value ?? {};
+    const { cluster, node, incarnation, joined, joinedClusterId, isNew, contacts, logEnd, left } = value ?? {};
     const named = typeof cluster === "string" && typeof node === "string";
     if (!named || !Number.isSafeInteger(incarnation) || (joined !== undefined && joined !== true)) return undefined;
     const noted = { ...(typeof joinedClusterId === "string" && { joinedClusterId }), ...(isNew === true && { isNew: true as const }) };
     const others = Array.isArray(contacts) && contacts.every(isContact) && { contacts };
-    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted, ...others };
+    const held = { ...(isLogEnd(logEnd) && { logEnd }), ...(isLeftAtStop(left) && { left }) };
+    return { cluster, node, incarnation: incarnation as number, ...(joined ? { joined } : {}), ...noted, ...others, ...held };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
@@ -182,6 +230,16 @@ function parseIdentity(text: string): Identity | undefined {
 function isContact(value: unknown): value is Contact {
   const { id, host, port, api } = (value ?? {}) as Partial<Record<keyof Contact, unknown>>;
   return [id, host, api].every((text) => typeof text === "string") && Number.isInteger(port);
+}
+
+function isLogEnd(value: unknown): value is NotedLogEnd {
+  const end = (value ?? {}) as Partial<NotedLogEnd>;
+  return Number.isSafeInteger(end.segment) && Number.isSafeInteger(end.write);
+}
+
+function isLeftAtStop(value: unknown): value is LeftAtStop {
+  const { outputBytes, hasTls } = (value ?? {}) as Partial<LeftAtStop>;
+  return Number.isSafeInteger(outputBytes) && typeof hasTls === "boolean";
 }
 
 /** Every folder that had to be made is synced into its parent, so that a crash cannot take the whole directory back. */

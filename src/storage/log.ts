@@ -411,7 +411,7 @@ function decode(key: string, value: Uint8Array): StoredWrite {
 export function checkState(log: RaftLog, state: StatePlace | undefined): void {
   if (state === undefined) {
     if (log.firstIndex === 1 && log.stateNumber === 1) return;
-    throw quarantined(STORE, `starts at index ${log.firstIndex} with state ${log.stateNumber}, but that state is missing`);
+    throw quarantined(STORE, `starts at index ${log.firstIndex} with state-${log.stateNumber}, but that state is missing or empty`);
   }
   checkPosition(log, state.logPosition);
   const { appliedIndex, appliedTerm } = state;
@@ -432,7 +432,8 @@ export function checkPosition(log: RaftLog, witnessed: LogPosition): void {
     throw quarantined(STORE, `ends at write ${number}, but a checkpoint recorded write ${witnessed.number}: acknowledged writes are lost`);
   }
   if (witnessed.number < log.firstWrite) {
-    throw quarantined(STORE, `starts at write ${log.firstWrite}, but the checkpoint has ${witnessed.number}: a newer checkpoint is lost`);
+    const lost = `a newer checkpoint is lost from state-${log.stateNumber}`;
+    throw quarantined(STORE, `starts at write ${log.firstWrite}, but the checkpoint has ${witnessed.number}: ${lost}`);
   }
   const stored = log.storedPosition(witnessed.number);
   const { index, term, vote, checksum } = witnessed;

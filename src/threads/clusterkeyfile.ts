@@ -10,12 +10,13 @@ import { writeDurably } from "../config/durable.ts";
 const KEY_BYTES = 32;
 const IS_KEY = /^[\w-]{43}$/;
 
-export function clusterKeyFile(dataDir: string): KeyFile {
+export function clusterKeyFile(dataDir: string, warn?: (fields: object, message: string) => void): KeyFile {
   const file = join(dataDir, "cluster.key");
   return {
     read: () => clusterKeysIn(file, true),
     write: (keys) => writeDurably(file, `${keys.join("\n")}\n`),
     draw: () => randomBytes(KEY_BYTES).toString("base64url"),
+    lost: () => warn?.({ file }, "no member has the cluster key, so Pawl makes a new one; older secrets need the old file back"),
   };
 }
 

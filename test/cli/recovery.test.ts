@@ -1,12 +1,12 @@
 // The commands for a data directory without a node: what they refuse, what they leave, and that done again they come to their end.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { checkedJson } from "../../src/base/one-bit.ts";
-import { claimIdentity } from "../../src/config/identity.ts";
+import { claimIdentity, logEndNote } from "../../src/config/identity.ts";
 import { checkStandstill, readStandstill, writeStandstill } from "../../src/config/standstill.ts";
 import { limits } from "../../src/limits.ts";
 import { holdDirectory } from "../../src/storage/disk/hold.ts";
@@ -85,7 +85,8 @@ test("restore makes an empty directory that of a node which has not started, and
   assert.deepEqual([jobs, executions, from], [2, { go_on: 1, unknown: 1, cancelled: 0 }, "old"]);
   assert.ok(BigInt(above) >= 99999999999999999n);
   assert.equal(readStandstill(empty), undefined);
-  assert.equal(readFileSync(join(empty, "identity.json"), "utf8"), checkedJson({ cluster: "test", node: "a", incarnation: 0 }));
+  const identity = { cluster: "test", node: "a", incarnation: 0, logEnd: { segment: 1, write: 1 } };
+  assert.equal(readFileSync(join(empty, "identity.json"), "utf8"), checkedJson(identity));
   const twice = await ranWith(["restore", "--running", file, ...others]);
   assert.deepEqual([twice.code, /is not empty/.test(twice.stderr)], [1, true]);
 });
@@ -193,6 +194,18 @@ test("H8: resync has the node demoted first, takes its data out, and leaves one 
   assert.deepEqual(await logOf(place.dataDir), { hardState: { term: 7, vote: "?", commit: 0 }, lastIndex: 0 });
   const claim = claimIdentity(place.dataDir, "test", "a");
   assert.deepEqual([claim.joined, claim.incarnation > NOW_MS / 1000, readStandstill(place.dataDir)], [true, true, undefined]);
+});
+
+test("H8g: resync replaces a log that is behind its note, and data without an identity", async (t) => {
+  for (const hasIdentity of [true, false]) {
+    const place = placed(t);
+    used(place);
+    if (hasIdentity) await logEndNote(place.dataDir).write({ segment: 5, write: 900 });
+    else rmSync(join(place.dataDir, "identity.json"));
+    const { code, stderr } = await ranWith(["resync", ...place.flags], { env: (await server(t, cluster("learner"))).env });
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(logEndNote(place.dataDir).read(), { segment: 1, write: 1 });
+  }
 });
 
 test("resync notes the members that the settings don't list, so that the node can find them", async (t) => {

@@ -1,10 +1,10 @@
 // Whose data directory it is.
 
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkIdentity, claimIdentity, hasJoined, noteAccepted } from "../../src/config/identity.ts";
+import { checkIdentity, claimIdentity, hasJoined, logEndNote, noteAccepted } from "../../src/config/identity.ts";
 import { flipBit } from "../support/table-damage.ts";
 import { folder, load, put, refusal } from "./helpers.ts";
 
@@ -105,4 +105,17 @@ test("no flipped bit changes an identity, and worse damage is refused (I2, I3)",
   assert.equal(claimIdentity(data, "prod", "a").incarnation, 9);
   put(file, text.replace(":8,", ":1,"));
   assert.throws(() => claimIdentity(data, "prod", "a"), /identity\.json is damaged/);
+});
+
+test("the note of the log's end outlives starts, keeps what was written meanwhile, and puts a deleted file back", async (t) => {
+  const data = folder(t);
+  claimIdentity(data, "prod", "a");
+  const note = logEndNote(data);
+  const written = note.write({ segment: 2, write: 7 });
+  noteAccepted(data);
+  await written;
+  assert.deepEqual([claimIdentity(data, "prod", "a"), note.read()], [{ incarnation: 2, joined: false }, { segment: 2, write: 7 }]);
+  rmSync(join(data, "identity.json"));
+  await note.write({ segment: 2, write: 8 });
+  assert.deepEqual([claimIdentity(data, "prod", "a").incarnation, note.read()?.write], [3, 8]);
 });

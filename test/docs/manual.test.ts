@@ -180,7 +180,8 @@ test("every setting, variable and code that the manual names exists", () => {
 
 test("every file that the manual names exists", () => {
   const made = /^(cluster\.toml|node-\w\.toml|admin\.token|certs\/|new\/|pawl-cluster\/|tls\/|dist(\.release)?\/|damaged-)/;
-  const isFile = (piece: string): boolean => /^[\w.-][\w./-]*(\.(ts|md|toml)|\/)$/.test(piece) && !made.test(piece);
+  const stored = /^(bodies|history|output)\/$/;
+  const isFile = (piece: string): boolean => /^[\w.-][\w./-]*(\.(ts|md|toml)|\/)$/.test(piece) && !made.test(piece) && !stored.test(piece);
   const files = tablePages().flatMap(codePieces).filter(isFile);
   assert.ok(files.length > 15, `only ${files.length} files were found`);
   for (const file of files) assert.ok(existsSync(join(root, file)), file);

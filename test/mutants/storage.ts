@@ -12,6 +12,7 @@ const storageLogsegments = "test/storage/logsegments.test.ts";
 const storageLogstart = "test/storage/logstart.test.ts";
 const storageState = "test/storage/state.test.ts";
 const storageStatecopy = "test/storage/statecopy.test.ts";
+const missingFiles = "test/storage/missing-files.test.ts";
 
 export const storage: readonly Mutant[] = [
   mutant("1", "a write of the log counts before it is durable", storageLog, {
@@ -302,6 +303,21 @@ export const storage: readonly Mutant[] = [
       "",
       "  /** What a checkpoint of this turn's state must name.",
     ),
+  }),
+  mutant("H8g", "a database opens without its write-ahead file", missingFiles, {
+    file: "src/storage/disk/folder-check.ts",
+    find: "if (sizeOf(join(folder, needed)) === undefined) throw",
+    put: "if (needed === manifest) throw",
+  }),
+  mutant("H8g", "the first write of a segment isn't noted", missingFiles, {
+    file: "src/storage/log/log-end.ts",
+    find: "this.segment > this.noted.segment ||",
+    put: "this.noted.segment === 0 ||",
+  }),
+  mutant("H8h", "a write to a deleted file counts as durable", missingFiles, {
+    file: "src/storage/disk/leveldisk.ts",
+    find: "refuseLoss(this.folder.wrote());",
+    put: "this.folder.wrote();",
   }),
   mutant("H8e", "checksums cover only the value", storageLog, {
     file: "src/storage/quarantine.ts",

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { NEWEST_STATE_VERSION } from "../../src/base/state-versions.ts";
+import { logEndNote } from "../../src/config/identity.ts";
 import { faultOf } from "../chaos/faults/index.ts";
 import type { Stage } from "../chaos/stage.ts";
 import { root, temporaryFolder, until } from "../support/processes.ts";
@@ -77,7 +78,9 @@ test("an embedded node goes back under a hold, and can't once the hold is gone",
   assert.equal(embedded(released, "a", {}), `${version.number} a`);
   assert.equal(embedded(root, "b", {}, hold), `${version.number} a,b`);
   assert.equal(embedded(root, "c", { maxStateVersion: version.number }), `${version.number} a,b,c`);
+  assert.ok(logEndNote(dataDir).read());
   assert.equal(embedded(released, "d", { maxStateVersion: version.number }, hold), `${version.number} a,b,c,d`);
+  assert.equal(logEndNote(dataDir).read(), undefined, "the release drops a note that it wouldn't keep up");
   assert.equal(embedded(root, "e", {}), `${NEWEST_STATE_VERSION} a,b,c,d,e`);
   assert.match(embedded(root, "late", {}, hold), /the hold came too late/);
   assert.match(embedded(root, "wrong", { maxStateVersion: "0.7.0" }), /maxStateVersion: expected a state version/);

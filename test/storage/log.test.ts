@@ -181,6 +181,8 @@ describe("lost writes of the log are known (H8)", () => {
   });
 
   test("the newest writes lost: open cannot know, a checkpoint's witness does (G5)", async () => {
+    // An earlier release notes no end of the log.
+    crashable.storage.logEnd = undefined;
     for (let lost = 1; lost <= 4; lost++) {
       store().dropNewest(1);
       const log = await reopened();

@@ -265,6 +265,12 @@ function written(crashable: Crashable, log: RaftLog, each: LogWrite): void {
   crashable.settle();
 }
 
+/** An earlier release notes no end of the log. */
+function openUnnoted({ storage, disk }: Crashable): Promise<RaftLog> {
+  storage.logEnd = undefined;
+  return openLog(disk);
+}
+
 describe("damage where the log begins is known (H8)", () => {
   let crashable: Crashable;
   let witnessed: LogPosition;
@@ -313,7 +319,7 @@ describe("damage where the log begins is known (H8)", () => {
     assert.throws(() => checkState(log, place(5, 4)), isQuarantine(/covers index 7 to 11, which doesn't connect to the state at 5/));
     assert.throws(() => checkState(log, place(12, 4)), isQuarantine(/doesn't connect/));
     assert.throws(() => checkState(log, place(9, 6)), isQuarantine(/has term 7 at index 9.*has term 6/));
-    assert.throws(() => checkState(log, undefined), isQuarantine(/starts at index 7 with state 1, but that state is missing/));
+    assert.throws(() => checkState(log, undefined), isQuarantine(/starts at index 7 with state-1, but that state is missing/));
     const older = { ...place(6, 4), logPosition: { ...witnessed, number: 2 } };
     assert.throws(() => checkState(log, older), isQuarantine(/starts at write 3, but the checkpoint has 2: a newer checkpoint is lost/));
   });
@@ -329,7 +335,7 @@ describe("damage where the log begins is known (H8)", () => {
     await assert.rejects(reopened(), isQuarantine(/follows write 5, so some writes are missing/));
     store().batches.splice(-1, 0, batch);
     store().dropNewest(2);
-    const older = await reopened();
+    const older = await openUnnoted(crashable);
     assert.deepEqual([older.stateNumber, older.lastIndex], [1, 11]);
     const newer = { appliedIndex: 30, appliedTerm: 8, logPosition: position };
     assert.throws(() => checkState(older, newer), isQuarantine(/acknowledged writes are lost/));

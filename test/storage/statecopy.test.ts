@@ -388,6 +388,8 @@ describe("a copy that is not what it says, and a log that does not fit to it, ar
     await receiver.crashable.finish(receiver.install());
     await receiver.crash();
     receiver.crashable.storage.store("log-1").dropNewest(1);
+    // An earlier release notes no end of the log.
+    receiver.crashable.storage.logEnd = undefined;
     await assert.rejects(receiver.crash(), isQuarantine(/refers to state-1, but only state-2 exists: acknowledged writes are lost/));
   });
 

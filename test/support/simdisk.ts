@@ -8,7 +8,7 @@
 // (M5) A write that fails may or may not be on the platters; a view whose fuse has burnt down loses its power at that very operation.
 
 import { assert } from "../../src/base/errors.ts";
-import type { Disk, Files, Kv, KvOp, KvRange } from "../../src/storage/disk.ts";
+import type { Disk, Files, Kv, KvOp, KvRange, LogEnd, LogEndNote } from "../../src/storage/disk.ts";
 
 /** Runs completions later, with an error when the disk reports one: "write" for batches, "sync" for files. */
 export type Schedule = (delayClass: "write" | "sync", run: (error?: Error) => void) => void;
@@ -28,6 +28,8 @@ export class SimStorage {
   readonly removing = new Map<string, { readonly store: SimStore; readonly files: ReadonlyMap<string, SimFile> }>();
   /** What a process is told of free space; nothing fails for want of it. */
   freeBytes = Number.POSITIVE_INFINITY;
+  /** A note is durable at once, which is the earliest that a real one can be. */
+  logEnd: LogEnd | undefined;
   readonly random: () => number;
   private current: SimDisk | undefined;
 
@@ -185,6 +187,7 @@ export class SimFile {
 
 export class SimDisk implements Disk {
   readonly files: Files;
+  readonly logEnd: LogEndNote;
   dead = false;
   /** Operations that are still carried out before the power goes. */
   fuse = Number.POSITIVE_INFINITY;
@@ -197,6 +200,7 @@ export class SimDisk implements Disk {
     this.storage = storage;
     this.schedule = schedule;
     this.files = new SimFiles(storage, this);
+    this.logEnd = { read: () => storage.logEnd, write: async (end) => void (this.dead || (storage.logEnd = end)) };
   }
 
   async open(name: string): Promise<Kv> {

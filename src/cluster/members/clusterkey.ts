@@ -23,8 +23,8 @@ const RESPONSE = "key!";
 const OFFER = "key+";
 const STORED = "key=";
 
-/** This node's keys on disk, newest first. */
-export type KeyFile = { read(): readonly string[]; write(keys: readonly string[]): void; draw(): string };
+/** This node's keys on disk, newest first. `lost` is called before a new key replaces one that no member has (K4). */
+export type KeyFile = { read(): readonly string[]; write(keys: readonly string[]): void; draw(): string; lost?(): void };
 
 type ReplicaView = {
   readonly state: Pick<State, "clusterId" | "version" | "settings">;
@@ -116,6 +116,7 @@ export class ClusterKey {
     const others = this.others(replica);
     if (active !== "") for (const id of others) this.parts.send(id, [REQUEST, active]);
     const isLost = active !== "" && others.every((id) => this.lacking.has(`${active} ${id}`));
+    if (replica.leads && isLost) this.parts.file.lost?.();
     if (replica.leads && (active === "" || isLost)) this.begin(replica, active === "" ? this.keys[0] : undefined);
   }
 

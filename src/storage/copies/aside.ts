@@ -9,6 +9,11 @@ import { join } from "node:path";
 const DATA = /^(?:log-\d+|history|bodies|rebuilt|state-\d+)(?:\.removed)?$/;
 const ASIDE = /^damaged-/;
 
+/** One of the folders that hold a node's data, if the directory has any. */
+export function someDataIn(dataDir: string): string | undefined {
+  return existsSync(dataDir) ? readdirSync(dataDir).find((name) => DATA.test(name)) : undefined;
+}
+
 /** Moves the data into the folder `aside`, the only one of its kind that is kept; deletes it where `aside` is undefined. */
 export async function takeOut(dataDir: string, aside: string | undefined): Promise<void> {
   const names = readdirSync(dataDir);

@@ -9,9 +9,10 @@ import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import type { Disk, KvOp } from "../disk.ts";
 import { correctBit, masked, shifted } from "../disk/crc32c.ts";
-import { correctRecords, currentManifest, hasRows, WRITE_AHEAD_FILE } from "../disk/folder-check.ts";
-import { tablesIn } from "../disk/manifest.ts";
+import { correctRecords, currentManifest, WRITE_AHEAD_FILE } from "../disk/folder-check.ts";
+import { filesIn, type ListedFiles } from "../disk/manifest.ts";
 import * as format from "../disk/table-format.ts";
+import { writeAheadName } from "../disk/writeahead.ts";
 import { isLogSegment } from "../log/logsegments.ts";
 import { unsealed } from "../quarantine.ts";
 import { checkValue, STORE } from "../state/checkpointformat.ts";
@@ -24,14 +25,14 @@ import { openLog } from "../log.ts";
 import { openState, stateName } from "../state.ts";
 
 /** Copies the database `name` from the folder `from` to the folder `to`, which is that of `disk`. */
-export async function salvage(name: string, from: string, to: string, disk: Disk): Promise<void> {
+async function salvage(name: string, from: string, to: string, disk: Disk): Promise<void> {
   const [old, fresh, isLog] = [join(from, name), join(to, name), isLogSegment(name)];
   const kv = await disk.open(name, {
     writeBufferBytes: limits.stateWriteBufferBytes,
     openFilesMax: limits.stateOpenFilesMax,
     compression: !isLog,
   });
-  for (const table of tablesOf(old).reverse()) {
+  for (const table of listedIn(old).tables.reverse()) {
     const path = format.pathOf(old, table);
     const { ops, isWhole } = rowsOf(existsSync(path) ? readFileSync(path) : Buffer.alloc(0), table);
     // No sum would show that the log has lost its end.
@@ -43,17 +44,18 @@ export async function salvage(name: string, from: string, to: string, disk: Disk
   await copyFiles(old, fresh, isLog);
 }
 
-function tablesOf(folder: string): format.Table[] {
-  if (!hasRows(folder)) return [];
+function listedIn(folder: string): ListedFiles {
   const newest = readdirSync(folder)
     .filter((name) => name.startsWith("MANIFEST-"))
     .toSorted()
     .at(-1);
   try {
     const { sound, hasLostWrites } = correctRecords(readFileSync(currentManifest(folder) ?? join(folder, newest ?? "MANIFEST")));
-    if (hasLostWrites) throw new RangeError("a record fails its checksum");
-    return tablesIn(sound);
+    const listed = filesIn(sound);
+    if (hasLostWrites || listed.writeAhead === undefined) throw new RangeError("its manifest is damaged");
+    return listed;
   } catch (error) {
+    if (!readdirSync(folder).some((name) => name.endsWith(".ldb"))) return { tables: [], writeAhead: undefined };
     throw new PawlError("quarantined", `the list of tables in ${folder} can't be read (${messageOf(error)})`, { cause: error });
   }
 }
@@ -65,7 +67,7 @@ async function copyFiles(old: string, fresh: string, isLog: boolean): Promise<vo
   for (const name of readdirSync(old).filter((each) => WRITE_AHEAD_FILE.test(each))) {
     const { sound, hasLostWrites } = correctRecords(readFileSync(join(old, name)));
     if (isLog && hasLostWrites) throw new PawlError("quarantined", `${join(old, name)} has lost entries of the log`);
-    writeFileSync(join(fresh, `${String(last + numberOf(name)).padStart(6, "0")}.log`), sound);
+    writeFileSync(join(fresh, writeAheadName(last + numberOf(name))), sound);
   }
   if (existsSync(join(old, "values"))) copyValues(join(old, "values"), join(fresh, "values"));
   await sync([...readdirSync(fresh, { recursive: true, encoding: "utf8" }).map((name) => join(fresh, name)), fresh]);
@@ -139,11 +141,20 @@ export function rebuiltIn(dataDir: string): string {
   return join(dataDir, "rebuilt");
 }
 
-/** `copy` is the disk in `rebuiltIn(dataDir)`. Returns whether rows differ from the checkpoint, which in the copy then accepts them. */
-export async function rebuild(dataDir: string, databases: readonly string[], copy: Disk): Promise<boolean> {
-  for (const name of databases.filter(isLogSegment)) await salvage(name, dataDir, rebuiltIn(dataDir), copy);
+/** `lostEnd` says why the log may lack its newest writes. `rowsDiffer` from the checkpoint, which in the copy then accepts them. */
+export type Rebuilt = { readonly lostEnd: string | undefined; readonly rowsDiffer: boolean };
+
+/** `copy` is the disk in `rebuiltIn(dataDir)`. */
+export async function rebuild(dataDir: string, old: Disk, copy: Disk): Promise<Rebuilt> {
+  const databases = old.databases();
+  const segments = databases.filter(isLogSegment);
+  for (const name of segments) await salvage(name, dataDir, rebuiltIn(dataDir), copy);
   const log = await openLog(copy);
   await log.close();
+  const [{ number }, noted] = [log.position(), old.logEnd?.read()?.write ?? 0];
+  const [missing] = segments.flatMap((name) => missingWriteAhead(join(dataDir, name)) ?? []);
+  const lostEnd = missing ?? (number < noted ? `the log ends at write ${number}, but write ${noted} was recorded` : undefined);
+  if (lostEnd !== undefined && number === 0) throw new PawlError("quarantined", `nothing is left of the log in ${dataDir}`);
   const name = stateName(log.stateNumber);
   if (!databases.includes(name)) throw new PawlError("quarantined", `${join(dataDir, name)} is missing`);
   await salvage(name, dataDir, rebuiltIn(dataDir), copy);
@@ -152,7 +163,13 @@ export async function rebuild(dataDir: string, databases: readonly string[], cop
   const rowsDiffer = ledger.newest() !== undefined && !ledger.matches();
   if (rowsDiffer) await written(kv, ledger.acceptance());
   await kv.close();
-  return rowsDiffer;
+  return { lostEnd, rowsDiffer };
+}
+
+function missingWriteAhead(folder: string): string | undefined {
+  const { writeAhead } = listedIn(folder);
+  const path = writeAhead ? join(folder, writeAheadName(writeAhead)) : undefined;
+  return path === undefined || existsSync(path) ? undefined : `${path} is missing`;
 }
 
 /** Moves the old databases to `aside`, and the rebuilt ones into their place. After a crash, it can be repeated. */

@@ -1,37 +1,74 @@
-// Reads the files that LevelDB replays, before it may open their folder. It would take a missing CURRENT for a new database, and a read
-// error for the end of a file, and then delete what a recovery needs (H8).
+// Reads the files that LevelDB replays, before it may open their folder. It would take a missing CURRENT for a new database, a missing
+// write-ahead file for an empty one, and a read error for the end of a file. Then it would delete what a recovery needs (H8).
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { quarantined } from "../quarantine.ts";
-import { tablesIn } from "./manifest.ts";
-import type { Table } from "./table-format.ts";
+import { filesIn } from "./manifest.ts";
+import { pathOf, tableName, type Table } from "./table-format.ts";
 import { correctBit, crc32c, masked } from "./crc32c.ts";
-import { BLOCK_BYTES, FIRST, FRAGMENT_HEAD_BYTES, LAST, LENGTH_AT, MIDDLE, paddingAt, TYPE_AT, WHOLE } from "./writeahead.ts";
+import {
+  BLOCK_BYTES,
+  FIRST,
+  FRAGMENT_HEAD_BYTES,
+  LAST,
+  LENGTH_AT,
+  MIDDLE,
+  paddingAt,
+  TYPE_AT,
+  WHOLE,
+  writeAheadName,
+} from "./writeahead.ts";
 
 export const WRITE_AHEAD_FILE = /^\d+\.log$/;
 
-/** A crash can leave a database that was only begun, with an empty write-ahead file at most. */
+const FIRST_MANIFEST = "MANIFEST-000001";
+
 export function hasRows(folder: string): boolean {
   const holdsRows = (name: string): boolean => WRITE_AHEAD_FILE.test(name) && statSync(join(folder, name)).size > 0;
   return readdirSync(folder).some((name) => name.endsWith(".ldb") || holdsRows(name));
 }
 
+/** A crash can leave a database that was only begun. LevelDB never syncs its first manifest, and replaces it before the first write. */
+export function isOnlyBegun(folder: string): boolean {
+  const named = namedManifest(folder);
+  return !hasRows(folder) && (named === undefined || named === FIRST_MANIFEST);
+}
+
+/** Undefined if CURRENT is missing or damaged. */
+function namedManifest(folder: string): string | undefined {
+  const current = readdirSync(folder).includes("CURRENT") ? readFileSync(join(folder, "CURRENT"), "latin1") : "";
+  return /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
+}
+
 /** The path of the manifest that CURRENT names. Undefined if either is missing, or CURRENT is damaged. */
 export function currentManifest(folder: string): string | undefined {
-  const names = readdirSync(folder);
-  const current = names.includes("CURRENT") ? readFileSync(join(folder, "CURRENT"), "latin1") : "";
-  const manifest = names.find((name) => name.startsWith("MANIFEST-") && current === `${name}\n`);
-  return manifest === undefined ? undefined : join(folder, manifest);
+  const named = namedManifest(folder);
+  return named !== undefined && sizeOf(join(folder, named)) !== undefined ? join(folder, named) : undefined;
 }
 
 /** Returns the database's tables. Throws "quarantined" for damage, and changes nothing. */
 export function checkFolder(folder: string): Table[] {
-  if (!hasRows(folder)) return [];
-  const manifest = currentManifest(folder);
-  if (manifest === undefined) throw quarantined(`${folder} is damaged`, "its file CURRENT is missing, or names no manifest");
+  if (isOnlyBegun(folder)) return [];
+  const damaged = (what: string): Error => quarantined(`${folder} is damaged`, `its file ${what}`);
+  const manifest = namedManifest(folder);
+  if (manifest === undefined) throw damaged("CURRENT is missing, or names no manifest");
+  if (sizeOf(join(folder, manifest)) === undefined) throw damaged(`${manifest}, which CURRENT names, is missing`);
   for (const name of readdirSync(folder)) if (WRITE_AHEAD_FILE.test(name)) readSound(join(folder, name));
-  return tablesIn(readSound(manifest));
+  const { tables, writeAhead } = filesIn(readSound(join(folder, manifest)));
+  if (writeAhead === undefined) throw damaged(`${manifest} is empty or cut short`);
+  const needed = writeAheadName(writeAhead);
+  if (sizeOf(join(folder, needed)) === undefined) throw damaged(`${needed} is missing, which holds data despite its name`);
+  for (const table of tables) {
+    const size = sizeOf(pathOf(folder, table));
+    if (size === undefined) throw damaged(`${tableName(table)} is missing`);
+    if (size < table.bytes) throw damaged(`${tableName(table)} has ${size} of its ${table.bytes} bytes`);
+  }
+  return tables;
+}
+
+function sizeOf(path: string): number | undefined {
+  return statSync(path, { throwIfNoEntry: false })?.size;
 }
 
 function readSound(path: string): Buffer {

@@ -6,6 +6,7 @@ import { Cursor, pathOf, TAG_BYTES, type KeySpan, type Table } from "./table-for
 import { batchesIn, endOfBatch } from "./writeahead.ts";
 
 const LEVELS = 7;
+const WRITE_AHEAD_NUMBER = 2;
 /** The fields of a change that are more than one number. */
 const COMPARATOR = 1;
 const COMPACTION_POINTER = 5;
@@ -15,10 +16,12 @@ const NEW_TABLE = 7;
 const probe = Buffer.alloc(1);
 
 export class Manifest {
+  readonly name: string;
   private readonly folder: string;
   private readonly file: number;
   private offset = 0;
   private isCurrent = false;
+  private writeAhead = 0;
   /** Each is in the order of its keys, except for level 0, whose tables overlap. */
   private readonly levels: Table[][] = Array.from({ length: LEVELS }, () => []);
   /** Tables that a compaction has replaced. LevelDB may still read them until it removes their files. */
@@ -27,7 +30,14 @@ export class Manifest {
   /** LevelDB begins a new manifest whenever it opens the database. */
   constructor(folder: string) {
     this.folder = folder;
-    this.file = openSync(join(folder, readFileSync(join(folder, "CURRENT"), "utf8").trim()), "r");
+    this.name = readFileSync(join(folder, "CURRENT"), "utf8").trim();
+    this.file = openSync(join(folder, this.name), "r");
+  }
+
+  /** The oldest write-ahead file whose rows are in no table yet. */
+  writeAheadNumber(): number {
+    this.follow();
+    return this.writeAhead;
   }
 
   tables(): Table[] {
@@ -82,7 +92,8 @@ export class Manifest {
     const changes = batchesIn(bytes.subarray(0, length), this.offset);
     for (const change of changes) this.offset = endOfBatch(this.offset, change.length);
     // LevelDB writes a change before it takes effect, so the tables that the last one replaces must be remembered.
-    for (const { deleted, added } of [sumOf(changes.slice(0, -1)), sumOf(changes.slice(-1))]) {
+    for (const { deleted, added, writeAhead } of [sumOf(changes.slice(0, -1)), sumOf(changes.slice(-1))]) {
+      this.writeAhead = writeAhead ?? this.writeAhead;
       for (const [number, level] of deleted) this.remove(level, number);
       for (const table of added.values()) this.add(table);
       // A table that only moves to the next level is deleted and added.
@@ -109,16 +120,27 @@ function newestFirst(a: Table, b: Table): number {
   return a.level - b.level || b.number - a.number;
 }
 
-/** The tables that a whole manifest lists, newest first. Its bytes are changed. */
-export function tablesIn(manifest: Buffer): Table[] {
-  return [...sumOf(batchesIn(manifest, 0)).added.values()].sort(newestFirst);
+/** The tables are newest first. A manifest that names no write-ahead file was cut short, or LevelDB never finished it. */
+export type ListedFiles = { readonly tables: Table[]; readonly writeAhead: number | undefined };
+
+/** What a whole manifest lists. Its bytes are changed. */
+export function filesIn(manifest: Buffer): ListedFiles {
+  const { added, writeAhead } = sumOf(batchesIn(manifest, 0));
+  return { tables: [...added.values()].sort(newestFirst), writeAhead };
 }
 
 /** Both maps are keyed by the table's number, and `deleted` has its level. A table that came and went is in neither. */
-function sumOf(changes: readonly Buffer[]): { readonly deleted: Map<number, number>; readonly added: Map<number, Table> } {
+type Changes = Pick<ListedFiles, "writeAhead"> & { readonly deleted: Map<number, number>; readonly added: Map<number, Table> };
+
+function sumOf(changes: readonly Buffer[]): Changes {
   const [deleted, added] = [new Map<number, number>(), new Map<number, Table>()];
+  let writeAhead: number | undefined;
   for (const input = new Cursor(Buffer.concat(changes)); input.at < input.bytes.length;) {
     const field = input.varint();
+    if (field === WRITE_AHEAD_NUMBER) {
+      writeAhead = input.varint();
+      continue;
+    }
     const level = field === COMPARATOR ? 0 : input.varint();
     if (field === COMPARATOR || field === COMPACTION_POINTER) input.text();
     if (field !== DELETED_TABLE && field !== NEW_TABLE) continue;
@@ -127,7 +149,7 @@ function sumOf(changes: readonly Buffer[]): { readonly deleted: Map<number, numb
     if (field === NEW_TABLE) added.set(number, { level, number, bytes: input.varint(), from: key(), to: key() });
     else if (!added.delete(number)) deleted.set(number, level);
   }
-  return { deleted, added };
+  return { deleted, added, writeAhead };
 }
 
 /** Binary search. Returns `count` if no index is reached. */

@@ -5,7 +5,7 @@
 // (F4) To free the blocks of a large file takes long: a removed file is out of the way at once, by another name, and freed beside the loop
 //      (freeing.ts). If that fails, or the process ends before, the next process lists it, by that name.
 
-import { closeSync, fdatasync, fsync, ftruncateSync, mkdirSync, openSync, read, readSync } from "node:fs";
+import { closeSync, fdatasync, fstatSync, fsync, ftruncateSync, mkdirSync, openSync, read, readSync } from "node:fs";
 import { readdirSync, renameSync, statSync, writeSync, writev } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -58,7 +58,10 @@ export class PosixFiles implements Files {
   appendSynced(name: string, parts: readonly Uint8Array[], done: (error?: Error) => void): void {
     const file = this.file(name);
     file.busy++;
-    const written = writeAll(file.fd, parts).then(() => this.syncThese([file]));
+    const written = writeAll(file.fd, parts).then(async () => {
+      if (fstatSync(file.fd).nlink === 0) throw new Error("it was deleted while the node was using it");
+      await this.syncThese([file]);
+    });
     void written.then(() => done(), (error: unknown) => done(this.failure(`writing ${name}`, error)));
   }
 

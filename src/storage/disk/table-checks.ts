@@ -58,9 +58,10 @@ export class TableChecks {
     await this.verifyOnce(tables.filter((table) => (bytes += table.bytes) <= limits.verifiedAtOpenBytes));
   }
 
-  opened(): void {
+  opened(): Manifest {
     this.manifest = new Manifest(this.folder);
     keepSpareFile();
+    return this.manifest;
   }
 
   closed(): void {

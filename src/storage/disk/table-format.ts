@@ -18,8 +18,12 @@ export const TAG_BYTES = 8;
 const MAGIC = "57fb808b247547db";
 const SNAPPY = 1;
 
-export function pathOf(folder: string, { number }: Table): string {
-  return join(folder, `${String(number).padStart(6, "0")}.ldb`);
+export function tableName({ number }: Table): string {
+  return `${String(number).padStart(6, "0")}.ldb`;
+}
+
+export function pathOf(folder: string, table: Table): string {
+  return join(folder, tableName(table));
 }
 
 export function endOf({ offset, bytes }: BlockHandle): number {

@@ -5,6 +5,7 @@
 // - LevelDB's checksums are ignored, because every value in the Raft log has its own checksum.
 
 import { close, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { KvOp } from "../disk.ts";
@@ -22,6 +23,10 @@ export const LAST = 4;
 const BATCH_HEAD_BYTES = 13;
 
 export type Put = Extract<KvOp, { put: string }>;
+
+export function writeAheadName(number: number): string {
+  return `${String(number).padStart(6, "0")}.log`;
+}
 
 /** The part of the file that one read fetches: about one block's worth of consecutive batches, or a single large batch. */
 type Span = { readonly firstKey: string; readonly offset: number };
@@ -51,19 +56,21 @@ export class WriteAheadIndex {
     const [name, ...others] = readdirSync(folder).filter((each) => /\.(?:log|ldb|sst)$/.test(each));
     if (this.spans === undefined || name === undefined || others.length > 0) return undefined;
     const path = join(folder, name);
-    return statSync(path).size === this.bytes ? new WriteAheadReader(openSync(path, "r"), this.spans, this.bytes) : undefined;
+    return statSync(path).size === this.bytes ? new WriteAheadReader(path, this.spans, this.bytes) : undefined;
   }
 }
 
 export class WriteAheadReader {
+  private readonly path: string;
   private readonly file: number;
   private readonly spans: readonly Span[];
   private readonly bytes: number;
   /** A read-ahead cache. One disk read can fetch hundreds of values, which pays off because the log is mostly read in order. */
   private ahead = new Map<string, Buffer>();
 
-  constructor(file: number, spans: readonly Span[], bytes: number) {
-    this.file = file;
+  constructor(path: string, spans: readonly Span[], bytes: number) {
+    this.path = path;
+    this.file = openSync(path, "r");
     this.spans = spans;
     this.bytes = bytes;
   }
@@ -74,6 +81,15 @@ export class WriteAheadReader {
     const value = this.ahead.get(key);
     this.ahead.delete(key);
     return value;
+  }
+
+  /** Writes the file again if somebody has deleted it, or moved it away. Returns whether it did. */
+  async putBack(): Promise<boolean> {
+    if (statSync(this.path, { throwIfNoEntry: false })?.size === this.bytes) return false;
+    const bytes = Buffer.allocUnsafeSlow(this.bytes);
+    if (readSync(this.file, bytes, 0, bytes.length, 0) < bytes.length) return false;
+    await writeFile(this.path, bytes, { flush: true });
+    return true;
   }
 
   /** Closes asynchronously, because closing an unlinked file frees its blocks, which could stall the event loop. */
