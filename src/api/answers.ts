@@ -204,6 +204,7 @@ export const execution = Type.Object({
   waits: openWaits,
   range_to: Type.Optional(instant),
   range_count: Type.Optional(count),
+  range_count_estimated: Type.Optional(Type.Boolean()),
   attempts: Type.Optional(Type.Array(attempt, { description: "The attempts that this node remembers. Not in lists" })),
   redrive_of: Type.Optional(Type.String({ description: "The failed execution that it redrives. Lists omit the fields from here on" })),
   upstream: Type.Optional(Type.Array(upstreamRun, { description: "The upstream executions that it follows, with their results" })),
@@ -237,7 +238,8 @@ export const occurrences = Type.Object({
   occurrences: Type.Array(
     Type.Object({
       at: instant, status, execution_id: orNull(text), reason: orNull(text), lateness_ms: orNull(Type.Number()),
-      range_to: Type.Optional(instant), range_count: Type.Optional(count), event_time: Type.Optional(instant),
+      range_to: Type.Optional(instant), range_count: Type.Optional(count), range_count_estimated: Type.Optional(Type.Boolean()),
+      event_time: Type.Optional(instant),
     }),
   ),
 });

@@ -20,7 +20,7 @@ import { limits } from "../limits.ts";
 import type { System, Timer } from "../system.ts";
 import * as answers from "./answers.ts";
 import type { Requester } from "./access/authentication.ts";
-import type { Backend, BulkReply } from "./backend.ts";
+import type { Backend } from "./backend.ts";
 import type { BodyStream } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
 import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
@@ -34,7 +34,8 @@ import { bulkQuery, newJob } from "./schemas.ts";
 import type { BulkQuery } from "./schemas.ts";
 import { withKnownSecrets } from "./routes/secrets.ts";
 import type { CreateMode } from "../jobs/bulk.ts";
-import { fixedTimes, modeOf, type FixedTimes, submitBatch } from "./job-input/if-exists.ts";
+import { fixedTimes, modeOf, type FixedTimes } from "./job-input/if-exists.ts";
+import { submitBatch, type BatchReply } from "./job-input/submit-batch.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/list-json.ts";
 import { mayReplace } from "../jobs/bulk.ts";
@@ -97,9 +98,9 @@ type Parts = {
 /** Whose change a chunk is, and by which key and hash it is known. */
 type OriginOf = (read: ReadChunk) => ChangeOrigin;
 /** `read`: the chunk as the core got it. */
-type Sent = { readonly read: ReadChunk; readonly reply: BulkReply } | { readonly error: unknown };
+type Sent = { readonly read: ReadChunk; readonly reply: BatchReply } | { readonly error: unknown };
 
-const nothingRefused: BulkReply = { index: 0, refused: [] };
+const nothingRefused: BatchReply = { indexOf: () => 0, refused: [] };
 
 class ListOfJobs {
   readonly bodyRead = Promise.withResolvers<void>();
@@ -228,7 +229,7 @@ class ListOfJobs {
   }
 
   /** Settles with the reply or with what went wrong. A core that has no room is asked again, for a while. */
-  private async send({ batch }: ReadChunk, origin: ChangeOrigin): Promise<BulkReply | { readonly error: unknown }> {
+  private async send({ batch }: ReadChunk, origin: ChangeOrigin): Promise<BatchReply | { readonly error: unknown }> {
     const { backend, system, mode } = this.parts;
     if (batch === undefined) return nothingRefused;
     const giveUpMs = system.monotonicMs() + limits.bulkPatienceMs;

@@ -11,7 +11,8 @@ import { Bulk, BulkWriter, type CreateMode } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
 import type { Requester } from "./access/authentication.ts";
 import { checkMayMake, placed, scoped } from "./access/new-jobs.ts";
-import type { Backend, BulkReply } from "./backend.ts";
+import type { Backend } from "./backend.ts";
+import type { BatchReply } from "./job-input/submit-batch.ts";
 import { submissionOf } from "./job-input/round-trip.ts";
 import { parseText } from "./json.ts";
 import { checkedJobBody } from "./parse.ts";
@@ -124,7 +125,7 @@ function textOf(line: string | undefined): string {
 export type Results = { readonly text: string; readonly submitted: number; readonly refused: number; readonly existing: number };
 
 /** What is told of a chunk, line by line; of lines that were taken only if `all` is asked for. */
-export function resultsOf(read: ReadChunk, reply: BulkReply, all: boolean, mode?: CreateMode): Results {
+export function resultsOf(read: ReadChunk, reply: BatchReply, all: boolean, mode?: CreateMode): Results {
   const { firstLine, lastLine, places, batch } = read;
   const lines = lastLine - firstLine + 1;
   // Ids are read back from the batch: as strings, they would outlive V8's young generation while the chunk waits.
@@ -137,7 +138,8 @@ export function resultsOf(read: ReadChunk, reply: BulkReply, all: boolean, mode?
     const refusal = refusals.size === 0 ? undefined : refusals.get(place);
     if (refusal !== undefined) text += `{"line":${firstLine + place},"error":${JSON.stringify(shown(refusal))}}\n`;
     else if (bulk !== undefined && mode !== undefined && (mode.ifExists !== "keep" || found.has(at))) {
-      text += `${JSON.stringify({ line: firstLine + place, ...presentAccepted(bulk.jobId(at), mode, found.get(at), reply.index) })}\n`;
+      const accepted = presentAccepted(bulk.jobId(at), mode, found.get(at), reply.indexOf(at));
+      text += `${JSON.stringify({ line: firstLine + place, ...accepted })}\n`;
     }
     // An id has no character that JSON would write otherwise.
     else if (bulk !== undefined) text += `{"line":${firstLine + place},"status":"submitted","job_id":"${bulk.jobId(at)}"}\n`;

@@ -35,7 +35,8 @@ import { skipRoutes } from "./routes/skips.ts";
 import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
-import { fixedTimes, modeOf, restartOf, presentAccepted, specInMode, submitBatch } from "./job-input/if-exists.ts";
+import { fixedTimes, modeOf, restartOf, presentAccepted, specInMode } from "./job-input/if-exists.ts";
+import { submitBatch } from "./job-input/submit-batch.ts";
 import { jobFilterOf } from "./routes/list-filters.ts";
 import { erasureRoutes } from "./routes/erasures.ts";
 import { jobGroupRoutes } from "./routes/job-groups.ts";
@@ -201,10 +202,10 @@ async function submitInMode(
   backend: Backend, { jobId, spec }: Extract<Change, { kind: "create" }>, mode: CreateMode, origin: ChangeOrigin, hasFixedTime: boolean,
 ): Promise<Result> {
   writer.add(jobId, spec, hasFixedTime);
-  const { index, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
+  const { indexOf, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: refusal.field });
-  const body = presentAccepted(jobId, mode, existing?.[0], index);
-  return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-index": String(index) }, body };
+  const body = presentAccepted(jobId, mode, existing?.[0], indexOf(0));
+  return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-indexOf(0)": String(indexOf(0)) }, body };
 }
 
 /**

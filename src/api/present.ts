@@ -151,6 +151,7 @@ export function presentExecution(view: ExecutionView): Json {
     ...present("pod", view.pod),
     ...(view.nextAttemptAtMs === undefined ? {} : { next_attempt_at: formatInstant(view.nextAttemptAtMs) }),
     ...(view.rangeToMs === undefined ? {} : { range_to: formatInstant(view.rangeToMs), range_count: view.rangeCount ?? 0 }),
+    ...(view.isCountEstimated && { range_count_estimated: true }),
     ...(view.attempts === undefined ? {} : { attempts: view.attempts.map(presentAttempt) }),
     ...presentAbout(view),
     ...present("hook", view.hook && presentHook(view.hook)),

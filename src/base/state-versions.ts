@@ -165,6 +165,11 @@ export const introducedIn = {
   namedCancels: 8,
   /** A deleted one-off job whose only run hasn't started leaves the table with that run, and is stored once. */
   shortDeletions: 9,
+
+  /** A record says that its count is an estimate, or that its due times were too many to be queued ahead of a change. */
+  farBehind: 9,
+  /** Every member's API sends the halves of a batch that was too much work for one turn. Apply doesn't change. */
+  splitBatches: 9,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -56,7 +56,7 @@ function lastResult({ recent }: ListedJob): string {
 export function executionTable(executions: readonly Execution[], { paint, time }: Display): TableView {
   const hasEvents = executions.some(({ event_time: event }) => event);
   const rows = executions.map((execution) => [
-    plain(execution.execution_id ?? dueTimesText(execution.range_count)),
+    plain(execution.execution_id ?? dueTimesText(execution.range_count, execution.range_count_estimated)),
     plain(execution.job_id), time(execution.scheduled_at), ...(hasEvents ? [time(execution.event_time)] : []), wordOf(execution, paint),
     plain(execution.attempt || ""), plain(execution.fencing_token), plain(execution.node_id),
     latenessText(mayBeLateOnPurpose(execution) ? null : execution.lateness_ms), tookText(execution),
@@ -75,8 +75,8 @@ function mayBeLateOnPurpose({ kind, attempt, retries }: Execution): boolean {
   return kind === "backfill" || kind === "redrive" || attempt > retries + 1;
 }
 
-function dueTimesText(count = 0): string {
-  return count === 0 ? "" : `(${count} ${count === 1 ? "run" : "runs"})`;
+function dueTimesText(count = 0, isEstimated = false): string {
+  return count === 0 ? "" : `(${isEstimated ? "about " : ""}${count} ${count === 1 ? "run" : "runs"})`;
 }
 
 /** A Kubernetes worker can have hundreds of templates. */

@@ -40,7 +40,7 @@ export const policyRows = {
         help: "after an outage, all missed runs catch up if none is older than this",
       },
       max: {
-        key: "max", kind: "integer", schema: { minimum: 1, maximum: limits.missedPerRangeMax },
+        key: "max", kind: "integer", schema: { minimum: 1, maximum: limits.misfireMaxMax },
         omitted: 100, default: limits.misfireMaxDefault, help: "the most missed runs that `fire_all` catches up",
       },
     },

@@ -50,6 +50,7 @@ const reasons: Readonly<Record<string, string>> = {
   capacity: "too many other runs were waiting",
   misfire: "the cluster was down or busy at the scheduled time",
   expired: "it expired before it could start",
+  backlog: "the job was changed while too many runs were waiting",
   crowded: "several events were due at once, and only the next one ran",
   passed: "all of its events had passed",
   "its node was lost": "its node was lost during the run, so the outcome is unknown",

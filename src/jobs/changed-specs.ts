@@ -58,3 +58,9 @@ export function storesPayload(change: Change, jobType: string, test: (payload: u
   mapSpecs(change, jobType, { created: (spec) => look(spec, spec.payload), updated: (update) => look(update, update.patch.payload) });
   return isFound;
 }
+
+/** The last release reads no other years. */
+export function hasFarRuleDate({ schedule }: Pick<JobPatch, "schedule">): boolean {
+  const lines = schedule?.kind === "any" ? schedule.of.flatMap((rule) => (rule.kind === "rrule" ? rule.lines : [])) : [];
+  return lines.some((line) => /[:,=](?!19|2[0-2]|9999)\d{8}/.test(line));
+}

@@ -16,6 +16,7 @@ export type HistoryRow = {
   origin: number;
   /** Index into `endings`. */
   ending: number;
+  /** Of a range, 1 if its count is an estimate. */
   attempts: number;
   /** Key of the occurrence; for a range its first due time. */
   scheduledAtMs: number;
@@ -40,6 +41,9 @@ export type HistoryRow = {
 
 export const origins = ["scheduled", "trigger", "redrive", "backfill"] as const;
 export const endings = ["completed", "failed", "cancelled", "unknown", "missed", "skipped"] as const;
+
+/** The reason in the record of due times that were too many to be queued ahead of a change. */
+export const BACKLOG = "backlog";
 
 export function emptyHistoryRow(): HistoryRow {
   return {

@@ -8,10 +8,10 @@ import { warnedText } from "./warnings.ts";
 
 export const planType = {
   due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10, park: 11, release: 12,
-  events: 13, withdraw: 14, expired: 15, expire: 16, crowded: 17,
+  events: 13, withdraw: 14, expired: 15, expire: 16, crowded: 17, estimate: 18, backlog: 19,
 } as const;
-/** The types from this one on need state version 8. */
-export const FIRST_NEW_PLAN_TYPE = planType.events;
+/** The types from this one on need state version 9. */
+export const FIRST_NEW_PLAN_TYPE = planType.estimate;
 
 /** Bytes of each plan item, type byte included. */
 const DUE_BYTES = 31;
@@ -37,6 +37,8 @@ const planBytes: ReadonlyMap<number, number> = new Map([
   [planType.expired, RANGE_BYTES],
   [planType.crowded, RANGE_BYTES],
   [planType.expire, START_BYTES],
+  [planType.estimate, 1],
+  [planType.backlog, RANGE_BYTES],
 ]);
 
 /** Which types of plan items there are, as bits 1 << type; undefined when one is not known or not whole. */
@@ -115,6 +117,11 @@ export class PlanWriter {
     this.out.f64(toMs);
   }
 
+  /** Says that the count of the next item is an estimate. It goes before that item's events. */
+  protected estimate(): void {
+    this.out.u8(planType.estimate);
+  }
+
   /** The next command was computed from this revision of a series. If it changes the job, the run for `atMs` is cancelled. */
   withdraw(job: number, generation: number, revision: number, atMs: number): void {
     this.row(planType.withdraw, job, generation, revision);
@@ -153,6 +160,11 @@ export class PlanWriter {
   /** As `range`, for due times that are too late to start. */
   expired(job: number, generation: number, revision: number, fromMs: number, toMs: number, count: number, nextDueMs: number): void {
     this.span(planType.expired, job, generation, revision, fromMs, toMs, count, nextDueMs);
+  }
+
+  /** As `range`, for due times that are too many to be queued ahead of a change. */
+  backlog(job: number, generation: number, revision: number, fromMs: number, toMs: number, count: number, nextDueMs: number): void {
+    this.span(planType.backlog, job, generation, revision, fromMs, toMs, count, nextDueMs);
   }
 
   /** The job is due at `atMs` and full: its oldest execution is asked to stop. */
@@ -209,6 +221,7 @@ export class PlanCursor {
   nextDueMs = 0;
   /** Set for the items of a series. */
   events: EventSpan | undefined;
+  isEstimate = false;
   private readonly view: DataView;
   private at = 0;
 
@@ -220,6 +233,8 @@ export class PlanCursor {
     const { view } = this;
     let { at } = this;
     if (at >= view.byteLength) return false;
+    this.isEstimate = view.getUint8(at) === planType.estimate;
+    if (this.isEstimate) at++;
     this.events = view.getUint8(at) === planType.events ? [view.getFloat64(at + 1, true), view.getFloat64(at + 9, true)] : undefined;
     if (this.events !== undefined) at += EVENTS_BYTES;
     this.type = view.getUint8(at);

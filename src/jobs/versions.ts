@@ -8,6 +8,7 @@
 
 import { PawlError } from "../base/errors.ts";
 import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
+import { hasFarRuleDate, storesSpec } from "./changed-specs.ts";
 import { commandKind, commandsOf } from "./command.ts";
 import { FIRST_NEW_PLAN_TYPE, planType, planTypesIn, resultsAreWhole } from "./items.ts";
 import { limits } from "../limits.ts";
@@ -31,8 +32,8 @@ const since = (kinds: Readonly<Record<string, number>>): [number, number][] => O
 export const ownVersions: Versions = {
   max: NEWEST_STATE_VERSION,
   commands: new Map(since(commandKind)),
-  items: new Map(Object.values(planType).map((type) => [type, type < FIRST_NEW_PLAN_TYPE ? 1 : 8])),
-  newFeatures: [],
+  items: new Map(Object.values(planType).map((type) => [type, type < FIRST_NEW_PLAN_TYPE ? 1 : 9])),
+  newFeatures: [{ field: "a date before 1900 or after 2299 in rrule", isUsedBy: (change) => storesSpec(change, hasFarRuleDate) }],
 };
 
 /** For the handshake: a leader raises the state's version to the lowest of all members'. */

@@ -353,6 +353,7 @@ export type ExecutionView = StepLogView & {
   /** For ranges of missed or skipped due times: last of the range and how many. */
   readonly rangeToMs?: number | undefined;
   readonly rangeCount?: number | undefined;
+  readonly isCountEstimated?: true;
   /** While it is due and does not start. */
   readonly waitingFor?: WaitingFor | undefined;
   /** While retrying or sleeping: when the next attempt is due. */

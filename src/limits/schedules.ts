@@ -14,22 +14,34 @@ export const scheduleLimits = {
   rruleDatesMax: 1_000,
   rruleCountMax: 10_000,
   rruleTimesPerDayMax: 96,
-  /** For a monthly or yearly rule, since each search expands a whole month or year. */
+  /** For a monthly or yearly rule. */
   longRruleTimesPerDayMax: 12,
-  /** No rule has an occurrence after the year 2299, which bounds every search. */
+  /** In how many years a rule's dates may need the data of another time zone, summed over those zones. */
+  rruleZoneYearsMax: 50,
+  /** A rule's occurrences lie in the years 1600 to 2299, which bounds every search. Calendars put a birthday without a year in 1604. */
+  rruleStartMs: Date.UTC(1600, 0),
   rruleEndMs: Date.UTC(2299, 11, 31, 23, 59, 59),
   /** The memory for compiled rules, in each thread. */
   rrulesKeptMaxBytes: 16 * 1024 * 1024,
-  /** How long the leader computes the first due times of series, before the rest waits for its next turn. */
-  seriesSliceMs: 3,
+  /** How long one of the leader's loops searches schedules, before the rest waits for its next turn. */
+  searchSliceMs: 8,
+  /** A due job whose searches take more steps than this costs its queue further turns. */
+  ordinaryJobStepsMax: 2_000,
+  /** The steps for counting one range of due times. They cover over 10,000 times of a cron expression, and the rest is estimated. */
+  rangeStepsMax: 60_000,
+  /** How many passed due times of a job are queued ahead of a change. Older ones share a record. */
+  queuedPerChangeMax: 1_000,
+  /** The same for a series, whose runs each store their event. */
+  queuedEventsPerChangeMax: 250,
+  /** A batch is split if it replaces more bytes of definitions, or if the passed due times of its jobs take more bytes of items. */
+  replacedPerBatchMaxBytes: 512 * 1024,
+  settledPerBatchMaxBytes: 16 * 1024,
   /** In the budget of a scan, compiling a series counts as this many rows. */
   rowsPerSeries: 128,
   /** How many due times a forecast computes for series, and for jobs with skips or a limit on their runs. */
   forecastSeriesTimesMax: 100_000,
   /** An earlier `as_of` counts as this long ago. */
   asOfMaxMs: 366 * 86_400_000,
-  /** How many events of a series one record or one change takes on, which bounds the work of a turn. The next one goes on. */
-  eventsPerTurnMax: 128,
   beforeMaxMs: 366 * 86_400_000,
   /** How many events may fit into a schedule's `before`. */
   eventsAheadMax: 1_000,
@@ -43,6 +55,8 @@ export const scheduleLimits = {
   /** The number of calendars is capped because every node keeps them all in memory. Each can take up to half a megabyte. */
   calendarsMax: 64,
   calendarDaysMax: 4_096,
+  /** A run that moves to a working day is searched for on each day off next to it. */
+  daysOffInRowMax: 400,
   holidayNameMaxChars: 100,
   /**
    * After a calendar change, jobs that are due within this time are re-armed even if their due times stay the same. They might come due

@@ -6,35 +6,34 @@
 
 import { givingUp } from "../jobs/finished/bodies.ts";
 import { parseExecutionId } from "../base/token.ts";
-import { dropsOldRuns } from "../definition/misfire.ts";
+import { supports } from "../base/state-versions.ts";
 import { hashText } from "../base/checksum.ts";
 import { findJob } from "../jobs/apply/applychanges.ts";
 import { eventsOfId } from "../jobs/managed/recreate.ts";
-import { Bulk, mayReplace, schedulesIn } from "../jobs/bulk.ts";
+import { Bulk, mayReplace } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
-import { classText, isSeriesText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
+import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
 import { specOf } from "../jobs/definition.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
-import { awaitsRefresh } from "../jobs/schedules/refresh.ts";
 import { isSeries, patched, setAsOf } from "../definition/spec.ts";
 import type { EventSpan, JobSpec, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
-import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import { IntervalSchedule } from "../schedule/interval.ts";
 import { withDays } from "./schedules/calendars.ts";
 import { planManaging } from "./managed.ts";
-import { isMisfire, misfireItems, missedItem, Owing, servedSince, unsureItem, type Served } from "./schedules/misfire.ts";
+import type { Served } from "./schedules/misfire.ts";
+import { settleItems } from "./schedules/settle.ts";
+import type { Slice } from "./slice.ts";
 import { operationCommand } from "./operations.ts";
 import { firstDue } from "./schedulebook.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
-import { SkipAwareWriter, skipCommand } from "./schedules/skips.ts";
+import { skipCommand } from "./schedules/skips.ts";
 import { lastDueOfCopies } from "../jobs/every-node/conversion.ts";
-import { afterAction, isInPausedQueue, isNodeAway, waitsThrough, type SpecAfter } from "../jobs/schedules/breaks.ts";
-import { servedOnNodeSince } from "../jobs/every-node/rules.ts";
+import { afterAction, waitsThrough } from "../jobs/schedules/breaks.ts";
 import { ByteWriter, joinBytes } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept, type UpsertTarget } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
@@ -58,12 +57,7 @@ export function planChange(
   state: State, book: ScheduleBook, change: Plannable, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served = nowMs,
 ): PlannedChange {
   if (change.kind === "create") return { settle: undefined, command: createCommand(state, change, key, nowMs) };
-  if (change.kind === "create_many") {
-    const bulk = new Bulk(change.batch);
-    fillDueTimes(state, bulk, nowMs, book.prepared.delete(change.batch));
-    const { settle, batch = change.batch } = mayReplace(bulk.mode) ? planReplacements(state, book, bulk, nowMs, servedSinceMs) : {};
-    return { settle, command: { kind: "createMany", key, batch } };
-  }
+  if (change.kind === "create_many") return planBatch(state, book, change.batch, key, nowMs, servedSinceMs);
   if (change.kind === "confirm_clock") return { settle: undefined, command: { kind: "clock", toMs: nowMs } };
   if (change.kind === "set") {
     const text = change.value === undefined ? "" : JSON.stringify(change.value);
@@ -117,6 +111,24 @@ export function planChange(
   return planJobChange(state, book, change, key, nowMs, servedSinceMs);
 }
 
+/**
+ * A batch that is too much work for one turn changes nothing. Its key stores a reply without jobs, so that the API sends its halves
+ * instead, now and whenever the request is repeated (H11).
+ */
+function planBatch(
+  state: State, book: ScheduleBook, whole: Uint8Array, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served,
+): PlannedChange {
+  const bulk = new Bulk(whole);
+  const maySplit = bulk.count > 1 && supports(state, "splitBatches");
+  const slice = book.slice.another();
+  const isTooCostly = (): boolean => maySplit && slice.isOver;
+  const isDated = fillDueTimes(state, bulk, nowMs, isTooCostly);
+  const planned = isDated && (mayReplace(bulk.mode) ? planReplacements(state, book, bulk, nowMs, servedSinceMs, maySplit && slice) : {});
+  if (!planned) return { settle: undefined, command: { kind: "record", key } };
+  const isRepeat = planned.settle !== undefined && key !== undefined && seenKey(state, key) !== undefined;
+  return { settle: isRepeat ? undefined : planned.settle, command: { kind: "createMany", key, batch: planned.batch ?? whole } };
+}
+
 function planJobChange(
   state: State, book: ScheduleBook, change: JobChange, key: KeyUse | undefined, nowMs: number, servedSinceMs: Served,
 ): PlannedChange {
@@ -124,8 +136,8 @@ function planJobChange(
   const ref = job === 0 ? absent : refOf(state, job);
   const command = jobCommand(state, change, ref, key, nowMs);
   const updated = command.kind === "update" ? command.specJson : afterAction(state, command.kind);
-  // A repeated request pauses nothing, so it must not make the job miss a run.
-  if (updated === "paused" && key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
+  // A repeated request changes nothing, so it must not make the job miss a run.
+  if (key !== undefined && seenKey(state, key) !== undefined) return { settle: undefined, command };
   const staysDue = change.kind === "release" || change.kind === "wake_job" || change.kind === "summarize";
   const settle = job === 0 || staysDue ? undefined : settleItems(state, book, job, nowMs, servedSinceMs, updated);
   const wanted = job !== 0 && change.kind === "update" ? change.patch.schedule : undefined;
@@ -234,43 +246,41 @@ function firstDueInBatch(state: State, bulk: Bulk, at: number, nowMs: number): n
   return firstDue(withDays(state, schedule), setAtMs(schedule, nowMs, bulk.baseMs(at)), bulk.idHash(at));
 }
 
-/** Fills in the first due times of a batch's series, which can take several turns. Returns false if the change must wait for the next. */
-export function prepareSeries(state: State, { prepared }: ScheduleBook, change: Plannable, nowMs: number, isOver: () => boolean): boolean {
-  if (change.kind === "create" && isSeries(change.spec.schedule)) return !isOver();
-  if (change.kind !== "create_many" || !schedulesIn(change.batch).some(isSeriesText)) return true;
-  const bulk = new Bulk(change.batch);
-  for (let at = prepared.get(change.batch) ?? 0; at < bulk.count; prepared.set(change.batch, ++at)) {
-    if (isOver()) return false;
-    if (isSeriesText(bulk.scheduleText(at))) bulk.setDueMs(at, firstDueInBatch(state, bulk, at, nowMs));
-  }
-  return true;
-}
-
-/** First due times are filled into the batch itself; a batch that was not taken up gets later ones the next time. */
-function fillDueTimes(state: State, bulk: Bulk, nowMs: number, isPrepared: boolean): void {
-  const shared = bulk.schedules.map((text) => sharedDue(withDays(state, JSON.parse(splitText(text).shared) as SharedSchedule), nowMs));
+/**
+ * First due times are filled into the batch itself; a batch that was not taken up gets later ones the next time. Returns false if
+ * `isTooCostly` cut that short.
+ */
+function fillDueTimes(state: State, bulk: Bulk, nowMs: number, isTooCostly: () => boolean): boolean {
+  const shared = new Map<number, SharedDue | undefined>();
+  const sharedAt = (place: number): SharedDue | undefined =>
+    sharedDue(withDays(state, JSON.parse(splitText(bulk.schedules[place - 1]).shared) as SharedSchedule), nowMs);
   for (let i = 0; i < bulk.count; i++) {
     const place = bulk.schedule(i);
     const baseMs = bulk.baseMs(i);
-    // A calendar may have changed since.
-    const isKnown = isPrepared && place !== 0 && shared[place - 1] === undefined && !bulk.scheduleText(i).includes('"calendar"');
-    if (isKnown) continue;
-    const due = place === 0 ? Math.max(1, baseMs) : (shared[place - 1]?.(baseMs, bulk.idHash(i)) ?? firstDueInBatch(state, bulk, i, nowMs));
+    if (place !== 0 && isTooCostly()) return false;
+    const dueOf = place === 0 ? undefined : shared.getOrInsertComputed(place, sharedAt);
+    const due = place === 0 ? Math.max(1, baseMs) : (dueOf?.(baseMs, bulk.idHash(i)) ?? firstDueInBatch(state, bulk, i, nowMs));
     // A job that is replaced ignores `paused`.
     const isUndated = bulk.isPaused(i) && !mayReplace(bulk.mode);
     bulk.setDueMs(i, isUndated ? 0 : due);
   }
+  return true;
 }
 
 /** `settle` has the items that settle the recurring jobs that a batch replaces. `batch` is set if some jobs keep labels. */
 type Replacements = { readonly settle?: Uint8Array | undefined; readonly batch?: Uint8Array | undefined };
 
-/** Also keeps new due times after the last ones fired. */
-function planReplacements(state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served): Replacements {
+/** Also keeps new due times after the last ones fired. With a `slice`, it gives up on a batch that is too much work to plan or to apply. */
+function planReplacements(
+  state: State, book: ScheduleBook, bulk: Bulk, nowMs: number, servedSinceMs: Served, slice: Slice | false,
+): Replacements | undefined {
+  let replacedBytes = 0;
   const [out, specs, withdrawn] = [new ByteWriter(), new Map<number, Uint8Array>(), new Map<number, Uint8Array | undefined>()];
   for (let i = 0; i < bulk.count; i++) {
+    if (slice && (slice.isOver || replacedBytes > limits.replacedPerBatchMaxBytes || out.length > limits.settledPerBatchMaxBytes)) return;
     const spec = bulk.settings(i);
     const target = findTarget(state, bulk.jobId(i), spec);
+    replacedBytes += (target?.definition.specJson.length ?? 0) + (target?.definition.past?.length ?? 0);
     if (target === undefined || isKept(state, target, bulk.mode)) continue;
     const labels = labelsAfterSet(state, target, spec);
     const specJson = labels === undefined ? bulk.specJson(i) : withLabels(bulk.specJson(i), labels);
@@ -375,53 +385,6 @@ export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, n
   const afterMs = Math.max(nowMs, lastMs, settledUntilMs(state, ref.job, spec.schedule, nowMs));
   const dueMs = firstDue(withDays(state, spec.schedule), afterMs, idHash, eventsAtChange(state, ref.job, settled));
   return dueMs > lastMs ? dueMs : 0;
-}
-
-/**
- * Items that turn the passed due times of one job into records, as the planner would have, without places: what they create is queued.
- * Bounded: a job further behind is stale at apply and settled again. `updated`: what the job is changed to.
- */
-export function settleItems(
-  state: State, book: ScheduleBook, job: number, nowMs: number, servedSinceMs: Served, updated?: SpecAfter,
-): Uint8Array | undefined {
-  if (state.everyNode.isParent(job)) return settleCopies(state, book, job, nowMs, servedSinceMs, updated);
-  const { jobs } = state;
-  let dueMs = jobs.dueAtMs[job] as number;
-  if (dueMs === 0 || dueMs > nowMs || !jobs.enabled(job) || awaitsRefresh(state, job, dueMs)) return undefined;
-  if (waitsThrough(state, job, updated)) return undefined;
-  const shared = state.classOf(job);
-  const { spec } = shared;
-  const sinceMs = typeof servedSinceMs === "number" ? servedSinceMs : servedSinceMs(spec);
-  const judgedAtMs = Math.min(nowMs, servedSince(state, shared, spec.everyNode ? servedOnNodeSince(state, job, sinceMs) : sinceMs));
-  const unsureUntilMs = isUnsure(state, job) ? state.unsureUntilMs : 0;
-  const writer = new SkipAwareWriter(state, book);
-  const owing = new Owing(state, book, writer, job, nowMs);
-  const fire = (atMs: number, nextMs: number): void => owing.fire(atMs, nextMs);
-  // A run that is queued during a break would start whenever the break ends, however stale it is by then.
-  const isMissed = isNodeAway(state, job) || (dropsOldRuns(spec.misfire) && isInPausedQueue(state, job));
-  while (dueMs !== 0 && dueMs <= nowMs && writer.count < limits.missedPerChangeMax && writer.eventCount < limits.eventsPerTurnMax) {
-    if (dueMs <= unsureUntilMs) unsureItem(state, book, writer, job, dueMs);
-    else if (writer.isSkipped(job, dueMs)) writer.skip(job, dueMs);
-    else if (updated === "paused") missedItem(state, book, writer, job, dueMs, nowMs, "paused");
-    else if (isMissed) missedItem(state, book, writer, job, dueMs, nowMs);
-    else if (isMisfire(state, job, dueMs, judgedAtMs, spec)) misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
-    else if (dueMs <= judgedAtMs) fire(dueMs, book.next(job, dueMs));
-    else owing.settle(dueMs);
-    dueMs = writer.nextDueMs;
-  }
-  return writer.take();
-}
-
-/** A change of a job that runs on every node is a change of all its copies. */
-function settleCopies(
-  state: State, book: ScheduleBook, parent: number, nowMs: number, servedSinceMs: Served, updated: SpecAfter | undefined,
-): Uint8Array | undefined {
-  const out = new ByteWriter();
-  for (const copy of state.everyNode.copiesOf(parent)) {
-    const items = out.length < limits.copiesSettledMaxBytes ? settleItems(state, book, copy, nowMs, servedSinceMs, updated) : undefined;
-    if (items !== undefined) out.raw(items);
-  }
-  return out.length === 0 ? undefined : out.take();
 }
 
 function recordCommand({ kind, by }: Extract<Plannable, { kind: "record" | "supersede" }>, key: KeyUse | undefined): Command {

@@ -10,7 +10,7 @@ import { isUnsure } from "../jobs/unsure.ts";
 import { limits } from "../limits.ts";
 import type { Claims } from "./lines/claims.ts";
 import { hasWaitedForLimit, type Flow, type RunLine } from "./lines/line.ts";
-import { isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./schedules/misfire.ts";
+import { fireNewest, isMisfire, misfireItems, servedSince, skipOverlapping, staysDue, unsureItem } from "./schedules/misfire.ts";
 import type { Pools } from "./placement/pools.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import type { SkipAwareWriter } from "./schedules/skips.ts";
@@ -75,7 +75,7 @@ export class DueJobs {
     if (isMisfire(state, job, dueMs, judgedAtMs, spec)) {
       if (line.flow.share.isFair && spec.misfire.policy !== "skip" && !this.planner.pools.hasRoomFor(line.needs)) return 0;
       const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, this.placeOrQueue(line), isCaughtUp);
-      written = misfireItems(state, book, writer, job, dueMs, judgedAtMs, spec, fire);
+      written = misfireItems(book, writer, job, dueMs, judgedAtMs, spec, fire);
     } else written = this.planDue(line, job, dueMs, nowMs, isCaughtUp);
     if (written > 0) this.planner.note(job, dueMs);
     return written;
@@ -84,15 +84,14 @@ export class DueJobs {
   /** Records the due times that are too late to start. After a break, it also records those that the misfire policy drops (H62). */
   expire(job: number, nowMs: number): void {
     const { state, book } = this;
-    const { generation, revision, dueAtMs } = state.jobs;
+    const { dueAtMs } = state.jobs;
     const [shared, dueMs] = [state.classOf(job), dueAtMs[job] as number];
     const { misfire, expiresMs = 0 } = shared.spec;
     if (this.writer.isSkipped(job, dueMs)) return this.writer.skip(job, dueMs);
     const servedMs = this.servedSinceMs(shared, job);
     const runsNewest = misfire.policy.startsWith("fire_once") && servedMs <= nowMs && isMisfire(state, job, dueMs, servedMs, shared.spec);
     const droppedMs = runsNewest && dueMs <= servedMs ? book.missed(job, dueMs, servedMs).beforeLastMs : 0;
-    const { count, lastMs } = book.missed(job, dueMs, Math.max(droppedMs, nowMs - expiresMs - 1));
-    this.writer.expired(job, generation[job] as number, revision[job] as number, dueMs, lastMs, count, book.next(job, lastMs));
+    this.writer.unrun("expired", job, dueMs, book.missed(job, dueMs, Math.max(droppedMs, nowMs - expiresMs - 1)));
   }
 
   /**
@@ -126,11 +125,8 @@ export class DueJobs {
       this.fire(line, job, dueMs, book.next(job, dueMs), session, isCaughtUp);
       return isCaughtUp || !hasWaitedForLimit(line, dueMs) ? 1 : 1 + skipOverlapping(state, book, this.writer, job, dueMs, nowMs);
     }
-    const { jobs } = state;
-    const { count, lastMs, beforeLastMs } = passed;
-    this.writer.passed(job, jobs.generation[job] as number, jobs.revision[job] as number, dueMs, beforeLastMs, count - 1, lastMs);
-    this.fire(line, job, lastMs, book.next(job, lastMs), session, isCaughtUp);
-    return 2;
+    const fire = (atMs: number, nextMs: number): void => this.fire(line, job, atMs, nextMs, session, isCaughtUp);
+    return fireNewest(book, this.writer, "passed", job, dueMs, passed, fire);
   }
 
   /**
@@ -169,7 +165,7 @@ export class DueJobs {
   /** Who paused a queue, or all of them, looked after none of its due times. */
   servedSinceMs(shared: ShardClass, job: number): number {
     const { spec } = shared;
-    const sinceMs = servedSince(this.state, shared, this.planner.lookedAfterSinceMs(spec.misfire.withinMs));
+    const sinceMs = servedSince(this.state, job, this.planner.lookedAfterSinceMs(spec.misfire.withinMs));
     return spec.everyNode ? servedOnNodeSince(this.state, job, sinceMs) : Math.max(sinceMs, this.planner.nodeBreaks.servedSinceMs(spec));
   }
 }

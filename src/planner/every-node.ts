@@ -1,5 +1,6 @@
 // Plans changes to the copies of every-node jobs (H26). The leader only proposes them, and the state machine validates them again.
 
+import { supports } from "../base/state-versions.ts";
 import type { JobRef } from "../jobs/command.ts";
 import { specOf } from "../jobs/definition.ts";
 import { copyProblem, lacksCopy, refOfJob, selectsNode, type CopiesOrder, type MissedRuns } from "../jobs/every-node/rules.ts";
@@ -19,8 +20,9 @@ import type { ScheduleBook } from "./schedulebook.ts";
 export function planCopies(state: State, book: ScheduleBook, nowMs: number, isGone: (node: NodeRow) => boolean): CopiesOrder | undefined {
   const dated: CopiesOrder["dated"][number][] = [];
   const dropped: CopiesOrder["dropped"][number][] = [];
+  const slice = book.slice.begin();
   for (const [job, { parent, node: name, undatedSinceMs: sinceMs }] of state.everyNode.copies) {
-    if (dated.length + dropped.length >= limits.copiesPerCommandMax) break;
+    if (dated.length + dropped.length >= limits.copiesPerCommandMax || slice.isOver) break;
     const node = state.nodes.find(name);
     if (sinceMs !== 0) {
       const ref = refOfJob(state, job);
@@ -46,12 +48,13 @@ function isForPlanner(state: State, job: number, nowMs: number): boolean {
 }
 
 /** Returns the runs that a per-node copy has missed, stopping before the next run that a user asked to skip. */
-function missedBy({ jobs, skips }: State, book: ScheduleBook, job: number, nowMs: number): MissedRuns | undefined {
+function missedBy(state: State, book: ScheduleBook, job: number, nowMs: number): MissedRuns | undefined {
+  const { jobs, skips } = state;
   const fromMs = jobs.dueAtMs[job] as number;
   if (fromMs === 0 || fromMs > nowMs) return undefined;
   const skipMs = skips.of(job).find(({ atMs }) => atMs > fromMs)?.atMs ?? Number.POSITIVE_INFINITY;
-  const { count, lastMs } = book.between(job, fromMs, Math.min(nowMs, skipMs - 1));
-  return { fromMs, toMs: lastMs, count, nextMs: book.next(job, lastMs) };
+  const { count, isEstimate, lastMs } = book.between(job, fromMs, Math.min(nowMs, skipMs - 1));
+  return { fromMs, toMs: lastMs, count, nextMs: book.next(job, lastMs), ...(isEstimate && supports(state, "farBehind") && { isEstimate }) };
 }
 
 type MissingCopies = Required<Pick<CopiesOrder, "added" | "waiting" | "ended">>;

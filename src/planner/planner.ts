@@ -53,12 +53,16 @@ import { planLimits } from "../limits/planning.ts";
 import { fitnessLimits } from "../limits/fitness.ts";
 import { holdForNode, holdForQueue, holdForRoom, type Gates } from "./lines/gates.ts";
 import { LateRuns } from "./schedules/late-runs.ts";
+import type { Slice } from "./slice.ts";
+import { searches } from "../schedule/steps.ts";
 import { Withheld } from "./lines/withheld.ts";
 
 export type { DueLists, Planned };
 
 const READS_OF_FLOOD = 12_000;
 const STARTS_OF_DRAIN = 256;
+/** Starting a run is about as much work as this many steps of a search. */
+const STEPS_OF_START = 100;
 
 export class Planner {
   private readonly state: State;
@@ -100,6 +104,7 @@ export class Planner {
   /** Whether also those are asked for who can become something without a slot, though there is none (P7). */
   private asksAll = false;
   private readonly writer: SkipAwareWriter;
+  private readonly slice: Slice;
   private items: number[] = [];
   private seen: number[] = [];
   private taken: number[] = [];
@@ -120,6 +125,7 @@ export class Planner {
     this.state = state;
     this.due = due;
     this.writer = new SkipAwareWriter(state, book);
+    this.slice = book.slice;
     this.usable = usable;
     this.targets = new Targets(state, usable, electedAtMs, new SlowTargets(state, this.reserved, (item) => this.inFlight[item] !== 0));
     this.nodeBreaks = new NodeBreaks(state, this.pools);
@@ -169,6 +175,7 @@ export class Planner {
     this.pools.begin(usable, usable.length === up.length ? [] : up.filter(({ session }) => !this.usable(session)));
     this.nodeBreaks.begin(nowMs);
     if (results && (this.lines.hasParked || this.pools.free < budget)) this.freeBy(results, nowMs);
+    this.slice.begin();
     if (monotonicMs - this.lookedAgainAtMs >= limits.rereadMs) this.writer.skipWaiting(nowMs);
     const hasOpenedAll = this.lines.begin((this.nowMs = nowMs));
     this.lines.shares.begin(nowMs, this.lookAgain(monotonicMs) ? limits.parkedLooksMax : 0);
@@ -180,19 +187,12 @@ export class Planner {
     this.isDraining = monotonicMs - this.drainedAtMs < limits.rereadMs;
     this.claims.begin(nowMs);
     this.suspects.begin();
-    this.writer.eventCount = 0;
-    const expired = this.lateRuns.plan(nowMs, this.expire, (count) => count >= most / 2 || this.hasWalkedEnough);
-    this.writer.eventCount = 0;
+    const expired = this.lateRuns.plan(nowMs, this.expire, (count) => count >= most / 2 || (count > 0 && this.slice.isOver));
     const left = this.deadlines.plan(nowMs, monotonicMs, most - expired);
     this.serve(nowMs, results && this.state.links.count > 0 ? left - this.startReleased(results, nowMs, left) : left);
     this.isReading ||= this.lines.isSplitting;
     if (this.taken.length >= STARTS_OF_DRAIN) this.drainedAtMs = monotonicMs;
     return this.finish();
-  }
-
-  /** An event of a series costs many times what a shared schedule's due time does. */
-  private get hasWalkedEnough(): boolean {
-    return this.writer.eventCount >= limits.eventsPerTurnMax;
   }
 
   private readonly expire = (item: number): void => {
@@ -350,10 +350,13 @@ export class Planner {
     for (let looks = 0; left > 0 && looks < planLimits.scans; looks++) {
       const line = this.lines.next();
       if (line === undefined) return;
+      const { steps } = searches;
       const used = this.planHead(line, line.flow, nowMs);
       this.gates.passOn(line.flow);
       left -= used;
-      if (this.hasWalkedEnough || this.withheld.isSpent) return void (this.isCutShort = true);
+      const searched = searches.steps - steps;
+      if (searched > limits.ordinaryJobStepsMax) this.lines.shares.charge(line.flow, searched / STEPS_OF_START);
+      if ((searched > 0 && this.slice.isOver) || this.withheld.isSpent) return void (this.isCutShort = true);
       this.isOut ||= used === 0 && this.pools.free <= 0;
       if (this.isOut && !asksAll) return;
       // There may be more of them.

@@ -2,7 +2,6 @@
 // schedules say instead. A bounded number of rows at a time; how far this is, is replicated, so that the next leader goes on.
 
 import type { Command, RedueRow } from "../jobs/command.ts";
-import { mayHaveEvents } from "../jobs/schedules/events.ts";
 import { jobFlags } from "../jobs/tables/jobtable.ts";
 import type { State } from "../jobs/state.ts";
 import { limits } from "../limits.ts";
@@ -15,10 +14,10 @@ export function planRedue(state: State, book: ScheduleBook): Command | undefined
   const { jobs } = state;
   const rows: RedueRow[] = [];
   let job = jobs.pool.nextUsed(from - 1);
-  for (let looked = 0; job !== 0 && looked < limits.redueRowsMax; looked++, job = jobs.pool.nextUsed(job)) {
+  const slice = book.slice.begin();
+  for (let looked = 0; job !== 0 && looked < limits.redueRowsMax && !slice.isOver; looked++, job = jobs.pool.nextUsed(job)) {
     const seenMs = jobs.dueAtMs[job] as number;
     if (seenMs <= state.redueAfterMs || !jobs.enabled(job) || jobs.has(job, jobFlags.oneShot)) continue;
-    if (mayHaveEvents(state, job)) looked += limits.rowsPerSeries;
     const dueMs = book.firstAfter(job, seenMs, Math.max(state.redueAfterMs, jobs.lastAtMs[job] as number));
     const [generation, revision] = [jobs.generation[job] as number, jobs.revision[job] as number];
     if (dueMs < seenMs) rows.push({ job, generation, revision, seenMs, dueMs });

@@ -7,7 +7,10 @@
 
 import { compileSchedule, scheduleOfJob } from "../schedule/schedule.ts";
 import type { DueTimes } from "../schedule/schedule.ts";
+import { IntervalSchedule } from "../schedule/interval.ts";
+import { newestOf, rangeOf, type DueRange } from "../schedule/ranges.ts";
 import { delayOf } from "../schedule/spread.ts";
+import { Later } from "../schedule/together.ts";
 import { isSeries, isTimed } from "../definition/spec.ts";
 import { withWindow } from "../definition/per-job.ts";
 import type { Window } from "../definition/per-job.ts";
@@ -20,11 +23,9 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { NEXT_RUN } from "../jobs/schedules/skips.ts";
 import { isRecorded, isSeriesJob, mayHaveEvents } from "../jobs/schedules/events.ts";
 import { Series, ZONE_SHIFT_MAX_MS } from "../schedule/series.ts";
+import { Slice } from "./slice.ts";
 import { seriesOf } from "./schedules/series.ts";
 import { afterEndRule } from "../jobs/schedules/after-end.ts";
-
-/** Due times that were missed: how many, the last, and the last but one (0 if there is none). `more`: the bound was reached. */
-export type MissedRange = { readonly count: number; readonly lastMs: number; readonly beforeLastMs: number; readonly more: boolean };
 
 type Compiled = {
   readonly text: string;
@@ -37,7 +38,7 @@ type Compiled = {
   readonly schedule: DueTimes | undefined;
   readonly everyMs: number;
   readonly jitterMs: number;
-  missed: { fromMs: number; toMs: number; range: MissedRange } | undefined;
+  missed: { fromMs: number; toMs: number; range: DueRange } | undefined;
   /** The last due time that was asked for what follows it, and what followed. */
   askedMs: number;
   nextMs: number;
@@ -50,13 +51,16 @@ export class ScheduleBook {
   private readonly state: State;
   private readonly compiled: (Compiled | undefined)[] = [];
 
-  /** By batch, how many of its series have their first due times (changes.ts). */
-  readonly prepared = new WeakMap<Uint8Array, number>();
+  /** How much work counting one range may take. */
+  stepsMax: number = limits.rangeStepsMax;
   /** Of the job that asked last. */
   private last: { readonly job: number; readonly index: number; readonly series: Series } | undefined;
+  private lastSkipped: { readonly job: number; readonly index: number; readonly times: readonly number[] } | undefined;
+  readonly slice: Slice;
 
-  constructor(state: State) {
+  constructor(state: State, monotonicMs: () => number = () => 0) {
     this.state = state;
+    this.slice = new Slice(monotonicMs);
   }
 
   /** Undefined for a job whose due times follow from its shared schedule alone (B3). */
@@ -146,14 +150,48 @@ export class ScheduleBook {
   }
 
   /** As `between`, without the skipped ones at its end: the last one is the one that catches up. */
-  missed(job: number, fromMs: number, toMs: number): MissedRange {
+  missed(job: number, fromMs: number, toMs: number): DueRange {
     const range = this.between(job, fromMs, toMs);
-    const endsInSkip = this.state.skips.has(job) && range.count > 1 && !range.more && this.skipped(job).includes(range.lastMs);
-    return endsInSkip ? this.missed(job, fromMs, range.beforeLastMs) : range;
+    const skipped = range.count > 1 && this.state.skips.has(job) ? this.skipped(job) : [];
+    if (!skipped.includes(range.lastMs)) return range;
+    const lastMs = this.newest(job, fromMs, toMs, skipped.length + 1).findLast((atMs) => !skipped.includes(atMs));
+    return this.between(job, fromMs, lastMs ?? fromMs);
+  }
+
+  /** The newest due times in [fromMs, toMs], of which fromMs is one. Of a very costly schedule, there may be fewer than `count`. */
+  newest(job: number, fromMs: number, toMs: number, count: number): number[] {
+    const secondMs = this.next(job, fromMs);
+    if (secondMs === 0 || secondMs > toMs) return [fromMs];
+    const later = newestOf(this.timesOf(job, fromMs), secondMs - 1, toMs, count, 2 * this.stepsMax);
+    return later.length < count && later[0] === secondMs ? [fromMs, ...later] : later;
+  }
+
+  private timesOf(job: number, fromMs: number): DueTimes {
+    const series = this.series(job);
+    if (series !== undefined) return series;
+    const compiled = this.of(job) as Compiled;
+    return compiled.schedule ? new Later(compiled.schedule, this.delay(job, compiled)) : new IntervalSchedule(compiled.everyMs, fromMs);
+  }
+
+  /** For `work` that counts `count` ranges of one job, such as those of its copies. They share the bound of one. */
+  sharedBy<T>(count: number, work: () => T): T {
+    const { stepsMax } = this;
+    this.stepsMax = stepsMax / count;
+    try {
+      return work();
+    } finally {
+      this.stepsMax = stepsMax;
+    }
   }
 
   /** The due times that the job's skips name. Those of a series name events. */
-  skipped(job: number): number[] {
+  skipped(job: number): readonly number[] {
+    const { appliedIndex: index } = this.state;
+    if (this.lastSkipped?.job !== job || this.lastSkipped.index !== index) this.lastSkipped = { job, index, times: this.findSkipped(job) };
+    return this.lastSkipped.times;
+  }
+
+  private findSkipped(job: number): number[] {
     const { skips, jobs } = this.state;
     const dueMs = jobs.dueAtMs[job] as number;
     const series = isSeriesJob(this.state, job) ? this.series(job) : undefined;
@@ -165,18 +203,15 @@ export class ScheduleBook {
     return skips.of(job).map(({ atMs }) => (atMs === NEXT_RUN ? dueMs : dueOf(atMs)));
   }
 
-  /** Due times in [fromMs, toMs], of which fromMs is one; at most limits.missedPerRangeMax at a time. */
-  between(job: number, fromMs: number, toMs: number): MissedRange {
+  /** Due times in [fromMs, toMs], of which fromMs is one. */
+  between(job: number, fromMs: number, toMs: number): DueRange {
     const series = this.series(job);
-    if (series !== undefined) {
-      const { policy, max } = this.state.classOf(job).spec.misfire;
-      return missedCron(series, fromMs, toMs, series.following(fromMs), limits.eventsPerTurnMax + (policy === "fire_all" ? max : 0));
-    }
+    if (series !== undefined) return rangeOf(series, fromMs, series.following(fromMs), toMs, this.stepsMax);
     const compiled = this.of(job);
-    if (!compiled) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
+    if (!compiled) return { count: 1, isEstimate: false, lastMs: fromMs, beforeLastMs: 0 };
     if (compiled.schedule === undefined) return missedInterval(compiled.everyMs, fromMs, toMs);
     const delayMs = this.delay(job, compiled);
-    const range = missedOf(compiled, compiled.schedule, fromMs - delayMs, toMs - delayMs);
+    const range = missedOf(compiled, compiled.schedule, fromMs - delayMs, toMs - delayMs, this.stepsMax);
     if (delayMs === 0) return range;
     return { ...range, lastMs: range.lastMs + delayMs, beforeLastMs: later(range.beforeLastMs, delayMs) };
   }
@@ -200,10 +235,10 @@ function standInOf(compiled: Compiled, schedule: DueTimes, dueMs: number, lastMs
   return firstMs <= dueMs || standsForLater(compiled, schedule, dueMs, firstMs) ? firstMs : dueMs;
 }
 
-function missedOf(compiled: Compiled, schedule: DueTimes, fromMs: number, toMs: number): MissedRange {
+function missedOf(compiled: Compiled, schedule: DueTimes, fromMs: number, toMs: number, stepsMax: number): DueRange {
   const known = compiled.missed;
   if (known && known.fromMs === fromMs && known.toMs === toMs) return known.range;
-  const range = missedCron(schedule, fromMs, toMs, following(compiled, schedule, fromMs), limits.missedPerRangeMax);
+  const range = rangeOf(schedule, fromMs, following(compiled, schedule, fromMs), toMs, stepsMax);
   compiled.missed = { fromMs, toMs, range };
   return range;
 }
@@ -236,20 +271,10 @@ function standsForLater({ unmoved }: Compiled, schedule: DueTimes, atMs: number,
   return (schedule.nextAfter(2 * atMs - laterMs - 1) ?? laterMs) >= atMs;
 }
 
-function missedInterval(everyMs: number, fromMs: number, toMs: number): MissedRange {
+function missedInterval(everyMs: number, fromMs: number, toMs: number): DueRange {
   const count = Math.floor((toMs - fromMs) / everyMs) + 1;
   const lastMs = fromMs + (count - 1) * everyMs;
-  return { count, lastMs, beforeLastMs: count > 1 ? lastMs - everyMs : 0, more: false };
-}
-
-function missedCron(schedule: DueTimes, fromMs: number, toMs: number, secondMs: number, max: number): MissedRange {
-  if (secondMs === 0 || secondMs > toMs) return { count: 1, lastMs: fromMs, beforeLastMs: 0, more: false };
-  let [count, lastMs, beforeLastMs] = [1, fromMs, 0];
-  let nextMs = schedule.nextAfter(secondMs - 1) ?? Number.POSITIVE_INFINITY;
-  for (; nextMs <= toMs && count < max; nextMs = schedule.nextAfter(nextMs) ?? Number.POSITIVE_INFINITY) {
-    [count, lastMs, beforeLastMs] = [count + 1, nextMs, lastMs];
-  }
-  return { count, lastMs, beforeLastMs, more: nextMs <= toMs };
+  return { count, isEstimate: false, lastMs, beforeLastMs: count > 1 ? lastMs - everyMs : 0 };
 }
 
 /**

@@ -19,6 +19,7 @@ import { DAY_SECONDS } from "./civil.ts";
 import { NEVER } from "./matcher.ts";
 import type { DueTimes } from "./next.ts";
 import type { GapPolicy, OverlapPolicy } from "../definition/spec.ts";
+import { searches } from "./steps.ts";
 import { zoneOf } from "./zone.ts";
 import type { Zone } from "./zone.ts";
 
@@ -30,7 +31,7 @@ const HORIZON_SECONDS = limits.scheduleHorizonYears * 366 * DAY_SECONDS;
 const FAR_SECONDS = 3 * DAY_SECONDS;
 
 /** Local times, as Matcher and Stride have them: the first one at or after a local second, or NEVER. */
-export type LocalTimes = { firstFrom(second: number): number; readonly needsNoHorizon?: true };
+export type LocalTimes = { firstFrom(second: number): number; readonly needsNoHorizon?: true; readonly hasSameTimesEachDay?: true };
 
 export class CronSchedule implements DueTimes {
   private readonly matcher: LocalTimes;
@@ -57,6 +58,10 @@ export class CronSchedule implements DueTimes {
     return this.answerMs;
   }
 
+  get hasSameTimesEachDay(): boolean {
+    return this.matcher.hasSameTimesEachDay === true && this.zone.primaryName === "UTC";
+  }
+
   /** Its local times, read as if they were UTC: no change of the clocks skips or repeats any of them. */
   inLocalTime(): DueTimes {
     return new CronSchedule(this.matcher, false, zoneOf("UTC"), "skip", "first");
@@ -76,6 +81,7 @@ export class CronSchedule implements DueTimes {
     let from = Math.max(second, EARLIEST_SECOND);
     const limit = this.matcher.needsNoHorizon ? LATEST_SECOND : Math.min(from + HORIZON_SECONDS, LATEST_SECOND);
     while (from <= limit) {
+      searches.steps++;
       const { start, until, offset, shiftAtStart, shiftAtEnd } = this.zone.periodAt(from);
       if (from === start && shiftAtStart > 0 && this.runsAtGapEnd) {
         const gapEnd = start + offset;

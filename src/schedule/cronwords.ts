@@ -4,7 +4,7 @@ import { joinWithAnd } from "../base/values.ts";
 import { everyDate, everyWeekday, sevenDays, type CronFields, type DayRules } from "./fields.ts";
 import { WEEKDAYS } from "./expression.ts";
 
-const MONTHS = "January February March April May June July August September October November December".split(" ");
+export const MONTHS = "January February March April May June July August September October November December".split(" ");
 const NTHS = ["first", "second", "third", "fourth", "fifth"];
 /** The most times of day that a description lists. If there are more, it describes their pattern instead. */
 const TIMES_MAX = 6;
@@ -133,7 +133,7 @@ function listed(values: readonly number[], textOf: (value: number) => string): s
   return joinWithAnd(texts);
 }
 
-function ordinal(value: number): string {
+export function ordinal(value: number): string {
   const isTeen = value % 100 >= 11 && value % 100 <= 13;
   return `${value}${isTeen ? "th" : (["th", "st", "nd", "rd"][value % 10] ?? "th")}`;
 }

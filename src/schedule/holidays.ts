@@ -9,8 +9,10 @@
 import { limits } from "../limits.ts";
 import { DAY_SECONDS } from "./civil.ts";
 import { CronSchedule } from "./cron.ts";
+import { LongestGap } from "./longest-gap.ts";
 import type { DueTimes } from "./next.ts";
 import type { CalendarDays, HolidayPolicy } from "../definition/spec.ts";
+import { searches } from "./steps.ts";
 import { instantOfLocal, zoneOf, type Zone } from "./zone.ts";
 
 export type { CalendarDays, HolidayPolicy };
@@ -49,6 +51,30 @@ export function namedCalendarDays(
   };
 }
 
+/** Days off in a row. */
+type Stretch = { readonly first: number; readonly last: number };
+
+const stretches = new WeakMap<CalendarDays, ReadonlyMap<number, Stretch>>();
+
+/** The stretch around each of a calendar's dates. There is none if all seven weekdays are off. */
+export function stretchesOf(days: CalendarDays): ReadonlyMap<number, Stretch> {
+  return stretches.getOrInsertComputed(days, () => {
+    const found = new Map<number, Stretch>();
+    for (const date of days.weekend.size < 7 ? days.dates : []) {
+      if (found.has(date)) continue;
+      const stretch = { first: date, last: date };
+      while (isOff(days, stretch.first - 1)) stretch.first--;
+      while (isOff(days, stretch.last + 1)) stretch.last++;
+      for (let day = stretch.first; day <= stretch.last; day++) if (days.dates.has(day)) found.set(day, stretch);
+    }
+    return found;
+  });
+}
+
+function isOff({ dates, weekend }: CalendarDays, day: number): boolean {
+  return dates.has(day) || weekend.has((((day + THURSDAY) % 7) + 7) % 7);
+}
+
 /** A day off that has due times, and the working day that they move to. Both are in days since 1970-01-01. */
 export type DayOff = { readonly day: number; readonly to: number | undefined };
 
@@ -66,6 +92,9 @@ export function aroundHolidays(schedule: DueTimes, timezone: string, days: Calen
   };
 }
 
+/** `time` is the day's first due time from `fromTime` on. Both are local times of day. */
+type MovedDay = { readonly day: number; fromTime: number; time: number };
+
 export class WorkingDays implements DueTimes {
   private readonly schedule: DueTimes;
   private readonly zone: Zone;
@@ -75,6 +104,9 @@ export class WorkingDays implements DueTimes {
   private askedMs = 0;
   private untilMs = 0;
   private answerMs: number | undefined;
+  private readonly gap = new LongestGap();
+  /** For the working day that was searched last. */
+  private moved: { readonly working: number; readonly days: readonly MovedDay[] } | undefined;
 
   constructor(schedule: DueTimes, zone: Zone, days: CalendarDays, onHoliday: HolidayPolicy) {
     this.schedule = schedule;
@@ -116,12 +148,17 @@ export class WorkingDays implements DueTimes {
   private firstKept(afterMs: number, limitMs: number): number | undefined {
     let dueMs = this.schedule.nextAfter(afterMs);
     while (dueMs !== undefined && dueMs <= limitMs) {
+      if (this.gap.has(dueMs) && dueMs < this.gap.endMs) {
+        dueMs = this.gap.endMs;
+        continue;
+      }
       const day = this.dayOf(dueMs);
       const working = this.workingDay(day, 1);
-      if (working === day) return dueMs;
+      if (working === day) return this.gap.note(afterMs + 1, dueMs);
       if (working === undefined) return undefined;
       dueMs = this.schedule.nextAfter(Math.max(dueMs, this.startOf(working) - 1));
     }
+    if (dueMs !== undefined) this.gap.note(afterMs + 1, dueMs);
     return undefined;
   }
 
@@ -148,16 +185,29 @@ export class WorkingDays implements DueTimes {
 
   /** Returns the time of the first run after `afterMs` that a day off has moved to this working day. */
   private movedTo(working: number, afterMs: number): number {
-    const sources = this.sourcesOf(working);
     const fromTime = this.dayOf(afterMs) < working ? 0 : this.unseenAfter(afterMs) - working * DAY_MS;
+    if (this.moved?.working !== working) this.moved = { working, days: this.daysWithTimes(working) };
     let earliest = Number.POSITIVE_INFINITY;
-    for (let day = sources.first; day <= sources.last && earliest > fromTime; day++) {
-      if (day !== working) earliest = Math.min(earliest, this.timeOn(day, fromTime));
-      const nextMs = this.schedule.nextAfter(this.startOf(day + 1) - 1);
-      if (nextMs === undefined) break;
-      day = Math.max(day, this.dayOf(nextMs) - 1);
+    for (const each of this.moved.days) {
+      if (fromTime < each.fromTime || fromTime > each.time) [each.fromTime, each.time] = [fromTime, this.timeOn(each.day, fromTime)];
+      earliest = Math.min(earliest, each.time);
     }
+    searches.steps += this.moved.days.length >> 3;
     return earliest === Number.POSITIVE_INFINITY ? earliest : instantOfLocal(working * DAY_MS + earliest, this.zone.name);
+  }
+
+  /** The days off whose due times move to this working day. Of a schedule with the same times on each day, one stands for all. */
+  private daysWithTimes(working: number): MovedDay[] {
+    const { first, last } = this.sourcesOf(working);
+    const hasSameTimes = this.schedule instanceof CronSchedule && this.schedule.hasSameTimesEachDay;
+    const days: MovedDay[] = [];
+    for (let day = first; day <= last && !(hasSameTimes && days.length > 0); day++) {
+      const dueMs = this.schedule.nextAfter(this.startOf(day) - 1);
+      if (dueMs === undefined) break;
+      day = Math.max(day, this.dayOf(dueMs));
+      if (day <= last && day !== working) days.push({ day, fromTime: 0, time: -1 });
+    }
+    return days;
   }
 
   /** Returns the day's first due time at or after `fromTime`, as a local time of day. This works even when the clocks go back. */
@@ -188,13 +238,16 @@ export class WorkingDays implements DueTimes {
     return { first: working, last: (this.workingDay(working + 1, 1) ?? working + 1) - 1 };
   }
 
-  /** The nearest working day in the direction of `step`, including `day` itself. Undefined if there is none within the horizon. */
+  /** The nearest working day in the direction of `step`, including `day` itself. Undefined if there is none. */
   private workingDay(day: number, step: 1 | -1): number | undefined {
-    for (let days = 0; days <= HORIZON_DAYS; days++) {
-      const each = day + days * step;
-      if (!this.days.dates.has(each) && !this.days.weekend.has((((each + THURSDAY) % 7) + 7) % 7)) return each;
+    if (this.days.weekend.size === 7) return undefined;
+    let each = day;
+    for (; isOff(this.days, each); each += step) {
+      searches.steps++;
+      const stretch = stretchesOf(this.days).get(each);
+      if (stretch !== undefined) return (step === 1 ? stretch.last : stretch.first) + step;
     }
-    return undefined;
+    return each;
   }
 
   private dayOf(atMs: number): number {

@@ -8,6 +8,7 @@
 import { limits } from "../limits.ts";
 import { civilOf, DAY_SECONDS, monthLength } from "./civil.ts";
 import { maskOf, shapeOf, type CronFields } from "./fields.ts";
+import { searches } from "./steps.ts";
 
 /** What `firstFrom` answers when nothing matches within the horizon. Later than every local time. */
 export const NEVER = Number.POSITIVE_INFINITY;
@@ -16,6 +17,7 @@ const HORIZON_MONTHS = limits.scheduleHorizonYears * 12;
 const NONE = 255;
 
 export class Matcher {
+  readonly hasSameTimesEachDay = true;
   private readonly nextHour: Uint8Array;
   private readonly nextMinute: Uint8Array;
   private readonly nextSecond: Uint8Array;
@@ -78,6 +80,7 @@ export class Matcher {
 
   /** The matching days of a month that starts at day `start`. */
   private daysOf(month: number, start: number): number {
+    searches.steps++;
     if (((this.months >>> (month % 12)) & 1) === 0) return 0;
     // 1970-01-01 was a Thursday; the multiple of 7 keeps days before it positive.
     return this.days[shapeOf(monthLength(month), (start + 700_004) % 7)]!;

@@ -1,18 +1,21 @@
-// Reads the DTSTART, RRULE, RDATE and EXDATE lines of RFC 5545. Each line and part is honored or refused by name, which the library that
-// expands rules doesn't do. Times are local times of the schedule's zone, in milliseconds as if they were UTC.
+// Reads the DTSTART, RRULE, RDATE and EXDATE lines of RFC 5545. Each line and part is honored or refused by name. Times are local times of
+// the schedule's zone, in milliseconds as if they were UTC. Rules come from an application's users, so reading takes linear time, and lists
+// are counted before they are parsed.
 
 import { nearest } from "../base/didyoumean.ts";
 import { DAY_MS } from "../base/duration.ts";
 import { PawlError } from "../base/errors.ts";
 import { formatInstant, parseLocalTime } from "../base/time.ts";
 import { limits } from "../limits.ts";
+import type { RuleParts } from "./rrule-matcher.ts";
+import { ascending } from "./sorted.ts";
 import { instantOfLocal, localOf, zoneOf } from "./zone.ts";
 
 export type Recurrence = {
   readonly startMs: number;
   readonly isAllDay: boolean;
   /** The parts of RRULE other than COUNT and UNTIL. Empty if there is no rule. */
-  readonly parts: ReadonlyMap<string, string>;
+  readonly parts: RuleParts;
   readonly count: number | undefined;
   readonly untilMs: number | undefined;
   readonly added: readonly number[];
@@ -41,10 +44,19 @@ const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   BYSECOND: [0, 59],
   BYSETPOS: [-366, 366],
 };
+const UNFIT_FREQUENCIES = {
+  BYWEEKNO: ["MONTHLY", "WEEKLY", "DAILY", "HOURLY"],
+  BYYEARDAY: ["MONTHLY", "WEEKLY", "DAILY"],
+  BYMONTHDAY: ["WEEKLY"],
+};
 const PARTS = ["FREQ", "UNTIL", "BYDAY", "WKST", ...Object.keys(RANGES)];
 const LINE = /^([a-z-]+)((?:;[a-z-]+=(?:"[^"]*"|[^";:]*))*):(.*)$/i;
-const TIME = /^(19\d\d|2[0-2]\d\d|9999)(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z)?)?$/;
+const TIME = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z)?)?$/;
 const WEEKDAY = /^(?:[+-]?(?:0?[1-9]|[1-4]\d|5[0-3]))?(?:MO|TU|WE|TH|FR|SA|SU)$/;
+/** An indented line continues the one before it, unless it begins with a name. */
+const FOLD = /\r?\n[ \t](?![ \t]*[A-Z]+[;:])/g;
+/** Time zones have no data before this, and nothing is due. */
+const FIRST_ZONED_MS = Date.UTC(1900, 0);
 
 export function refused(why: string, code: "invalid" | "unprocessable" = "invalid"): PawlError {
   return new PawlError(code, `schedule.rrule: ${why}`, { field: "schedule.rrule" });
@@ -56,47 +68,107 @@ function quoted(text: string): string {
 
 /** Whether DTSTART names its own time zone. */
 export function startsInZone(given: string | readonly string[]): boolean {
-  return /^\s*DTSTART(?:.*;TZID=|.*\dZ\s*$)/im.test([given].flat().join("\n"));
+  return unfolded(given).some((line) => /^DTSTART(?:.*;TZID=|.*\dZ$)/i.test(line));
 }
 
 export function readRecurrence(given: string | readonly string[], timezone: string | undefined): Recurrence & { readonly zone: string } {
-  const unfolded = [given].flat().flatMap((text) => text.replaceAll(/\r?\n[ \t](?!\s*[A-Z]+[;:])/g, "").split(/[\r\n]+/));
-  const lines = unfolded.filter((text) => text.trim() !== "").map((text) => lineOf(text.trim()));
-  const timesOf = (name: string): Time[] =>
-    lines.flatMap((line) => (line.name === name ? line.value.split(",").map((text) => timeOf(text, name, line.zone)) : []));
-  const [start, ...otherStarts] = timesOf("DTSTART");
+  const lines = readLines(given);
+  const [start, ...otherStarts] = timesOf(lines, "DTSTART");
   const [rule, ...otherRules] = lines.filter(({ name }) => name === "RRULE");
   if (start === undefined) throw refused("DTSTART is missing; add the first occurrence, like DTSTART:20270301T090000");
   if (otherStarts.length > 0) throw refused("DTSTART can have only one time; put the others in RDATE");
   if (otherRules.length > 0) throw refused("a second RRULE isn't supported; make a job for each rule");
+  const [added, excluded] = [timesOf(lines, "RDATE"), timesOf(lines, "EXDATE")];
+  checkYears("DTSTART", [start]);
+  checkYears("RDATE", added);
+  checkZones(lines, [...added, ...excluded], start.zone ?? timezone);
   const zone = zoneFor(start, timezone);
-  const [added, excluded] = [timesOf("RDATE"), timesOf("EXDATE")];
-  for (const [name, { length }] of Object.entries({ RDATE: added, EXDATE: excluded })) {
-    const why = `${name} has ${length} dates, and the limit is ${limits.rruleDatesMax}; leave out those that have passed`;
-    if (length > limits.rruleDatesMax) throw refused(why, "unprocessable");
-  }
-  const instants = added.flatMap((time) => instantOf(time, zone) ?? []);
-  const addedInstants = instants.filter((atMs) => instantOfLocal(localOf(atMs, zone), zone) !== atMs);
-  const local = added.filter((time) => !addedInstants.includes(instantOf(time, zone) ?? Number.NaN));
+  const { local = [], repeated = [] } = Object.groupBy(added, (time) => (isInSecondPass(time, zone) ? "repeated" : "local"));
   const isDay = (time: Time): boolean => time.isDate || start.isDate;
   return {
     zone,
     startMs: start.ms,
     isAllDay: start.isDate,
     ...ruleOf(rule?.value, start, zone),
-    added: sorted(local.map((time) => (time.isDate ? time.ms + start.ms - dayOf(start.ms) : localIn(time, zone)))),
-    addedInstants: sorted(addedInstants),
-    excluded: sorted(excluded.filter((time) => !isDay(time)).flatMap((time) => excludedBy(time, zone))),
-    excludedDays: sorted(excluded.filter(isDay).map((time) => dayOf(time.ms === dayOf(time.ms) ? time.ms : localIn(time, zone)))),
+    added: ascending(local.map((time) => (time.isDate ? time.ms + start.ms - dayOf(start.ms) : localIn(time, zone)))),
+    addedInstants: ascending(repeated.flatMap((time) => instantOf(time, zone) ?? [])),
+    excluded: ascending(excluded.filter((time) => !isDay(time)).flatMap((time) => excludedBy(time, zone))),
+    excludedDays: ascending(excluded.filter(isDay).map((time) => dayOf(time.ms === dayOf(time.ms) ? time.ms : localIn(time, zone)))),
   };
+}
+
+/** Reads what `linesOf` wrote. That needs no zone data, and no limit of today applies to it. */
+export function storedRecurrence(stored: readonly string[]): Recurrence {
+  const lines = stored.map(lineOf);
+  const [start] = timesOf(lines, "DTSTART") as [Time];
+  const [added, excluded] = [timesOf(lines, "RDATE"), timesOf(lines, "EXDATE")];
+  const msOf = (times: readonly Time[]): number[] => times.map(({ ms }) => ms);
+  return {
+    startMs: start.ms,
+    isAllDay: start.isDate,
+    ...ruleOf(lines.find(({ name }) => name === "RRULE")?.value, start, "UTC"),
+    added: msOf(added.filter(({ zone }) => zone === undefined)),
+    addedInstants: msOf(added.filter(({ zone }) => zone !== undefined)),
+    excluded: msOf(excluded.filter(({ isDate }) => !isDate)),
+    excludedDays: msOf(excluded.filter(({ isDate }) => isDate)),
+  };
+}
+
+function unfolded(given: string | readonly string[]): IteratorObject<string> {
+  return Iterator.from([given].flat()).flatMap((text) =>
+    text
+      .replaceAll(FOLD, "")
+      .matchAll(/\S[^\r\n]*/g)
+      .map(([line]) => line.trimEnd()),
+  );
+}
+
+function readLines(given: string | readonly string[]): Line[] {
+  const counts = new Map<string, number>();
+  return Array.from(unfolded(given), (text) => {
+    const line = lineOf(text);
+    const { name, value } = line;
+    const count = (counts.get(name) ?? 0) + (name === "RRULE" ? 1 : value.split(",", limits.rruleDatesMax + 1).length);
+    counts.set(name, count);
+    if (count <= limits.rruleDatesMax) return line;
+    throw refused(`${name} has over ${limits.rruleDatesMax} entries; leave out those that have passed`, "unprocessable");
+  });
+}
+
+function timesOf(lines: readonly Line[], name: string): Time[] {
+  return lines.flatMap((line) => (line.name === name ? line.value.split(",").map((text) => timeOf(text, name, line.zone)) : []));
+}
+
+function checkYears(name: string, times: readonly Time[]): void {
+  const outside = times.find(({ ms }) => ms < limits.rruleStartMs || ms > limits.rruleEndMs);
+  if (outside === undefined) return;
+  const range = `the years ${yearOf(limits.rruleStartMs)} to ${yearOf(limits.rruleEndMs)}`;
+  throw refused(`${name} is in the year ${yearOf(outside.ms)}, but a rule's occurrences must be in ${range}`, "unprocessable");
+}
+
+/** Loading a zone's data for one year takes as long as reading hundreds of dates. */
+function checkZones(lines: readonly Line[], times: readonly Time[], own: string | undefined): void {
+  const foreign = times.filter(({ zone }) => zone !== undefined && zone !== own);
+  if (new Set(foreign.map(({ zone, ms }) => `${zone} ${yearOf(ms)}`)).size > limits.rruleZoneYearsMax) {
+    const why = `RDATE and EXDATE have times in other zones from over ${limits.rruleZoneYearsMax} years, counted for each zone`;
+    throw refused(`${why}; write them as local times, without TZID or Z`, "unprocessable");
+  }
+  for (const { name, zone } of lines) {
+    try {
+      if (zone !== undefined) zoneOf(zone);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+      throw refused(`TZID of ${name}: ${error.message.replace(/^\S+ /, "")}`);
+    }
+  }
+}
+
+function yearOf(ms: number): number {
+  return new Date(ms).getUTCFullYear();
 }
 
 export function dayOf(localMs: number): number {
   return Math.floor(localMs / DAY_MS) * DAY_MS;
-}
-
-function sorted(times: readonly number[]): number[] {
-  return [...new Set(times)].sort((a, b) => a - b);
 }
 
 function lineOf(text: string): Line {
@@ -108,11 +180,6 @@ function lineOf(text: string): Line {
   for (const parameter of parameters.split(";").slice(1)) {
     if (/^TZID=/i.test(parameter) && name !== "RRULE") zone = parameter.slice("TZID=".length).replaceAll('"', "");
     else if (!/^VALUE=DATE(?:-TIME)?$/i.test(parameter)) throw refused(`${name} has ${quoted(parameter)}, which isn't supported`);
-  }
-  try {
-    if (zone !== undefined) zoneOf(zone);
-  } catch (error) {
-    throw refused(`TZID of ${name}: ${(error as PawlError).message.replace(/^\S+ /, "")}`);
   }
   return { name, zone, value: value.toUpperCase() };
 }
@@ -135,14 +202,19 @@ function zoneFor({ zone }: Time, timezone: string | undefined): string {
   throw refused(`DTSTART is in ${zone}, but timezone is ${timezone}; ${way}`);
 }
 
-/** A zone can have several names, like Asia/Calcutta and Asia/Kolkata. */
 function isSameZone(one: string, other: string): boolean {
-  return one === other || new Temporal.ZonedDateTime(0n, one).equals(new Temporal.ZonedDateTime(0n, other));
+  return one === other || zoneOf(one).primaryName === zoneOf(other).primaryName;
 }
 
-/** Undefined for a time that is already local in `zone`. */
+/** Undefined for a time that is already local in `zone`, or so far off that its zone doesn't matter. */
 function instantOf({ ms, isDate, zone: own }: Time, zone: string): number | undefined {
-  return isDate || own === undefined || isSameZone(own, zone) ? undefined : instantOfLocal(ms, own);
+  const isLocal = isDate || own === undefined || ms < FIRST_ZONED_MS || ms > limits.rruleEndMs || isSameZone(own, zone);
+  return isLocal ? undefined : instantOfLocal(ms, own);
+}
+
+function isInSecondPass(time: Time, zone: string): boolean {
+  const atMs = instantOf(time, zone);
+  return atMs !== undefined && instantOfLocal(localOf(atMs, zone), zone) !== atMs;
 }
 
 function localIn(time: Time, zone: string): number {
@@ -167,6 +239,7 @@ function ruleOf(text: string | undefined, start: Time, zone: string): Pick<Recur
     parts.set(name, checkedPart(name, value.join("=")));
   }
   if (text !== undefined && !parts.has("FREQ")) throw refused("RRULE needs FREQ, like FREQ=WEEKLY");
+  checkCombination(parts);
   const timed = parts.get("FREQ") === "HOURLY" ? "FREQ=HOURLY" : TIME_PARTS.find((name) => parts.has(name));
   if (timed !== undefined && start.isDate) throw refused(`${timed} needs a DTSTART with a time, like 20270301T090000`);
   const max = /YEARLY|MONTHLY/.test(parts.get("FREQ") ?? "") ? limits.longRruleTimesPerDayMax : limits.rruleTimesPerDayMax;
@@ -183,6 +256,19 @@ function ruleOf(text: string | undefined, start: Time, zone: string): Pick<Recur
   };
 }
 
+/** RFC 5545 gives these combinations no meaning. */
+function checkCombination(parts: RuleParts): void {
+  const frequency = parts.get("FREQ") ?? "";
+  const numbered = /\d/.test(parts.get("BYDAY") ?? "") ? "a number in BYDAY" : undefined;
+  const unfit = Object.entries(UNFIT_FREQUENCIES).find(([name, unfit]) => parts.has(name) && unfit.includes(frequency))?.[0];
+  const wrong = unfit ?? (frequency === "MONTHLY" || frequency === "YEARLY" ? undefined : numbered);
+  if (wrong !== undefined) throw refused(`RFC 5545 doesn't allow ${wrong} with FREQ=${frequency}`);
+  if (numbered !== undefined && parts.has("BYWEEKNO")) throw refused(`RFC 5545 doesn't allow ${numbered} with BYWEEKNO`);
+  if (parts.has("BYSETPOS") && !parts.keys().some((name) => name.startsWith("BY") && name !== "BYSETPOS")) {
+    throw refused("BYSETPOS needs another part that begins with BY, such as BYDAY");
+  }
+}
+
 /** The latest local time that has occurred by `until`. */
 function lastLocal(until: Time, zone: string): number {
   if (until.isDate || until.ms >= limits.rruleEndMs) return Math.min(dayOf(until.ms) + DAY_MS - 1000, limits.rruleEndMs);
@@ -193,7 +279,7 @@ function lastLocal(until: Time, zone: string): number {
 }
 
 /** At most. */
-export function timesPerDay(parts: Recurrence["parts"]): number {
+function timesPerDay(parts: RuleParts): number {
   const hours = parts.get("FREQ") === "HOURLY" && !parts.has("BYHOUR") ? 24 : 1;
   return TIME_PARTS.reduce((product, name) => product * (parts.get(name)?.split(",").length ?? 1), hours);
 }
@@ -216,7 +302,7 @@ function checkedPart(name: string, value: string): string {
   return [...new Set(values.map(Number))].join();
 }
 
-export function partsText(parts: Recurrence["parts"]): string {
+export function partsText(parts: RuleParts): string {
   return Array.from(parts, (part) => part.join("=")).join(";");
 }
 

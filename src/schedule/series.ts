@@ -3,14 +3,16 @@
 
 import { delayOf } from "../definition/jitter.ts";
 import { runsAhead, type EventSpan, type ScheduleSpec } from "../definition/spec.ts";
-import { limits } from "../limits.ts";
 import { AheadOfEvents } from "./before.ts";
-import { countBetween, eventsOf, scheduleOfJob, timezoneOf, type DueTimes } from "./schedule.ts";
+import { LATEST_MS } from "./interval.ts";
+import { rangeOf, type DueRange } from "./ranges.ts";
+import { eventsOf, scheduleOfJob, timezoneOf, type DueTimes } from "./schedule.ts";
+import { countBelow } from "./sorted.ts";
 
 /** New zone data moves local times by less. */
 export const ZONE_SHIFT_MAX_MS = 6 * 3_600_000;
 
-export type Events = { readonly fromMs: number; readonly toMs: number; readonly count: number };
+export type Events = DueRange & { readonly fromMs: number };
 
 export class Series implements DueTimes {
   /** Those without a record. */
@@ -56,12 +58,11 @@ export class Series implements DueTimes {
   }
 
   /** The events after `afterMs` that come before the due time `nextDueMs`. If that is 0, all of them. */
-  between(afterMs: number, nextDueMs: number): Events | undefined {
+  between(afterMs: number, nextDueMs: number, stepsMax: number): Events | undefined {
     const fromMs = this.events.nextAfter(afterMs);
-    const endMs = nextDueMs === 0 ? Number.POSITIVE_INFINITY : this.eventOf(nextDueMs);
+    const endMs = nextDueMs === 0 ? LATEST_MS : this.eventOf(nextDueMs);
     if (fromMs === undefined || fromMs >= endMs) return undefined;
-    const { count, lastMs } = countBetween(this.events, fromMs, endMs - 1, 2 * limits.missedPerRangeMax);
-    return { fromMs, toMs: lastMs, count };
+    return { fromMs, ...rangeOf(this.events, fromMs, fromMs + 1, endMs - 1, stepsMax) };
   }
 }
 
@@ -83,10 +84,21 @@ export function* previewRuns(given: ScheduleSpec, idHash: number | undefined, af
 }
 
 function unrecorded(events: DueTimes, recorded: readonly EventSpan[]): DueTimes {
+  if (recorded.length === 0) return events;
+  const starts: number[] = [];
+  const ends: number[] = [];
+  for (const [fromMs, toMs] of recorded.toSorted(([a], [b]) => a - b)) {
+    if (toMs <= (ends.at(-1) ?? Number.NEGATIVE_INFINITY)) continue;
+    starts.push(fromMs);
+    ends.push(toMs);
+  }
   const nextAfter = (afterMs: number): number | undefined => {
-    const eventMs = events.nextAfter(afterMs);
-    const span = recorded.find(([fromMs, toMs]) => eventMs !== undefined && fromMs <= eventMs && eventMs <= toMs);
-    return span === undefined ? eventMs : nextAfter(span[1]);
+    for (let eventMs = events.nextAfter(afterMs); eventMs !== undefined;) {
+      const at = countBelow(ends, eventMs);
+      if (eventMs < (starts[at] ?? Number.POSITIVE_INFINITY)) return eventMs;
+      eventMs = events.nextAfter(ends[at] as number);
+    }
+    return undefined;
   };
-  return recorded.length === 0 ? events : { nextAfter };
+  return { nextAfter };
 }

@@ -5,6 +5,7 @@ import { DAY_SECONDS } from "./civil.ts";
 export class Stride {
   /** It always has a next time, however far off its anchor is, so a search needs no horizon. */
   readonly needsNoHorizon = true;
+  readonly hasSameTimesEachDay = true;
   private readonly stride: number;
   private readonly first: number;
 

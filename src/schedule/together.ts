@@ -2,6 +2,7 @@
 
 import { LATEST_MS } from "./interval.ts";
 import type { DueTimes } from "./next.ts";
+import { searches } from "./steps.ts";
 
 export class Together implements DueTimes {
   private readonly parts: readonly DueTimes[];
@@ -20,6 +21,7 @@ export class Together implements DueTimes {
   nextAfter(afterMs: number): number | undefined {
     if (afterMs >= this.askedMs && afterMs < this.answerMs) return this.answerMs;
     const fromMs = Math.max(afterMs, this.startMs - 1);
+    searches.steps += this.parts.length;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const part of this.parts) nextMs = Math.min(nextMs, part.nextAfter(fromMs) ?? nextMs);
     if (nextMs > this.endMs) return undefined;

@@ -4,7 +4,7 @@ import { DAY_MS } from "../base/duration.ts";
 import { clock, cronInWords, every, nameOf } from "./cronwords.ts";
 import { Kept } from "../base/kept.ts";
 import { limits } from "../limits.ts";
-import { rruleInWords } from "./rrule.ts";
+import { rruleInWords } from "./rrule-words.ts";
 import { fieldsOf, timezoneOf } from "./schedule.ts";
 import type { AnySpec, Before, DaysSpec, RuleSpec, ScheduleSpec } from "../definition/spec.ts";
 import { localText, zoneText } from "./zone.ts";

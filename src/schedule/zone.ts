@@ -14,6 +14,7 @@ import { PawlError } from "../base/errors.ts";
 import { nearest } from "../base/didyoumean.ts";
 import { limits } from "../limits.ts";
 import { DAY_SECONDS, monthStart, yearOf } from "./civil.ts";
+import { searches } from "./steps.ts";
 
 /** A stretch of constant offset [start, until). `shiftAtStart` is its offset minus the one before: positive after a gap, negative
  * after an overlap; `shiftAtEnd` is the offset that follows minus its own. */
@@ -37,13 +38,23 @@ const SHORT_NAMES = "cet eet est gmt hst met mst prc roc rok uct utc wet".split(
 
 const WEEKDAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
+/** The tz database has made these links, but Intl still lists them as zones. */
+const OLD_NAMES: Readonly<Record<string, string>> = {
+  EST5EDT: "America/New_York", CST6CDT: "America/Chicago", MST7MDT: "America/Denver", PST8PDT: "America/Los_Angeles",
+};
+
 const zones = new Map<string, Zone>();
+/** A walk through due times asks for one zone again and again. */
+let lastAsked: { readonly name: string; readonly zone: Zone } | undefined;
+/** A formatter takes as long to make as a year takes to read, and hundreds of them would keep megabytes alive. */
+let lastFormat: { readonly name: string; readonly format: Intl.DateTimeFormat } | undefined;
 
 /** The zone of an IANA name, in any case. Throws PawlError "invalid" for anything else, offsets and abbreviations included. */
 export function zoneOf(name: string): Zone {
+  if (lastAsked?.name === name) return lastAsked.zone;
   const key = name.toLowerCase();
   const known = zones.get(key);
-  if (known !== undefined) return known;
+  if (known !== undefined) return (lastAsked = { name, zone: known }).zone;
   refuseUnknown(name, key);
   const zone = new Zone(name);
   zones.set(key, zone);
@@ -76,10 +87,14 @@ export function zoneText(timezone: string): string {
 export function instantOfLocal(localMs: number, timezone: string): number {
   const zone = zoneOf(timezone);
   const local = Math.floor(localMs / 1000);
-  const offsets = [local - DAY_SECONDS, local + DAY_SECONDS].map((second) => zone.periodAt(second).offset);
-  const fitting = offsets.filter((offset) => zone.periodAt(local - offset).offset === offset);
-  if (fitting.length > 0) return localMs - Math.max(...fitting) * 1000;
-  return zone.periodAt(local - Math.min(...offsets)).start * 1000;
+  const before = zone.periodAt(local - DAY_SECONDS).offset;
+  const after = zone.periodAt(local + DAY_SECONDS).offset;
+  const larger = Math.max(before, after);
+  const smaller = Math.min(before, after);
+  searches.steps += 2;
+  if (zone.periodAt(local - larger).offset === larger) return localMs - larger * 1000;
+  const period = zone.periodAt(local - smaller);
+  return period.offset === smaller ? localMs - smaller * 1000 : period.start * 1000;
 }
 
 function refuseUnknown(name: string, key: string): void {
@@ -135,7 +150,7 @@ function placeOf(key: string): string | undefined {
 
 function isKnown(name: string): boolean {
   try {
-    new Intl.DateTimeFormat("en-US", { timeZone: name });
+    formatIn(name);
     return true;
   } catch (error) {
     if (error instanceof RangeError) return false;
@@ -148,8 +163,13 @@ export class Zone {
   private readonly years = new Map<number, readonly Period[]>();
   private last: Period = { start: 0, until: 0, offset: 0, shiftAtStart: 0, shiftAtEnd: 0 };
 
+  /** The same for all names of a zone, like Asia/Calcutta and Asia/Kolkata. */
+  readonly primaryName: string;
+
   constructor(name: string) {
     this.name = name;
+    const known = formatIn(name).resolvedOptions().timeZone;
+    this.primaryName = OLD_NAMES[known] ?? known;
   }
 
   /** The period that contains a UTC second of the years 1900 to 9999. */
@@ -165,6 +185,7 @@ export class Zone {
 
   private periodsOf(year: number): readonly Period[] {
     const alike = yearLike(year);
+    searches.steps += alike === year ? 1 : CALENDARS;
     if (alike === year) return this.findYear(year);
     const later = (monthStart(year * 12) - monthStart(alike * 12)) * DAY_SECONDS;
     return this.findYear(alike).map((period) => ({ ...period, start: period.start + later, until: period.until + later }));
@@ -174,7 +195,8 @@ export class Zone {
     const known = this.years.get(year);
     if (known !== undefined) return known;
     if (this.years.size >= limits.zoneYearsMax) this.years.clear();
-    const periods = findPeriods(offsetReader(this.name), monthStart(year * 12) * DAY_SECONDS, monthStart(year * 12 + 12) * DAY_SECONDS);
+    const offsetAt = this.primaryName === "UTC" ? () => 0 : offsetReader(this.name);
+    const periods = findPeriods(offsetAt, monthStart(year * 12) * DAY_SECONDS, monthStart(year * 12 + 12) * DAY_SECONDS);
     this.years.set(year, periods);
     return periods;
   }
@@ -217,8 +239,8 @@ function findPeriods(offsetAt: (second: number) => number, start: number, end: n
   return periods;
 }
 
-/** A function from a UTC second to the zone's offset. The formatter dies with it: hundreds of zones would keep megabytes alive. */
-function offsetReader(name: string): (second: number) => number {
+function formatIn(name: string): Intl.DateTimeFormat {
+  if (lastFormat?.name === name) return lastFormat.format;
   const format = new Intl.DateTimeFormat("en-US", {
     timeZone: name,
     hourCycle: "h23",
@@ -229,6 +251,13 @@ function offsetReader(name: string): (second: number) => number {
     minute: "2-digit",
     second: "2-digit",
   });
+  lastFormat = { name, format };
+  return format;
+}
+
+/** A function from a UTC second to the zone's offset. */
+function offsetReader(name: string): (second: number) => number {
+  const format = formatIn(name);
   return (second) => {
     const [month, day, year, hour, minute, sec] = format.format(second * 1000).split(/[/, :]+/, 6).map(Number);
     return (monthStart(year! * 12 + month! - 1) + day! - 1) * DAY_SECONDS + hour! * 3600 + minute! * 60 + sec! - second;

@@ -414,8 +414,8 @@ export function simulatedBackend({ cluster, executors, workerTypes, vault, isOve
   return {
     change: (change, origin) => submitChange(cluster, isOver(), change, origin),
     bulk: async (batch, origin) => {
-      const { index, refused = [], existing } = await submitChange(cluster, isOver(), { kind: "create_many", batch }, origin);
-      return { index, refused, existing };
+      const { index, refused = [], existing, status } = await submitChange(cluster, isOver(), { kind: "create_many", batch }, origin);
+      return { index, refused, existing, status };
     },
     query: async (query: Query): Promise<Answered> => {
       if (query.kind === "cluster" || query.kind === "bodies" || query.kind === "space") throw unsupported("cluster status");

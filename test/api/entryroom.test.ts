@@ -49,7 +49,7 @@ const largest: NewJobBody = {
   retry: { max_attempts: 1000, backoff: "fixed", initial_delay: "P29DT1S", max_delay: "P29DT2S", multiplier: 99.123, jitter: 0.123 },
   timeout: "P29DT1S",
   overlap: "allow",
-  misfire: { policy: "fire_all", within: "P29DT1S", max: limits.missedPerRangeMax },
+  misfire: { policy: "fire_all", within: "P29DT1S", max: limits.misfireMaxMax },
   delivery: "at_most_once",
   placement: { tags, mode: "any" },
   paused: false,

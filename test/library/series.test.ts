@@ -215,7 +215,7 @@ test("`why` finds a run that was due as of an earlier time, and advises no run w
   assert.equal((await other.pawl.client.jobs.why(ID, { at: "2027-03-01T09:00:00+01:00" })).execution?.status, "completed");
 });
 
-test("an outage of more events than one turn takes on still catches up the newest", async () => {
+test("the missed events of a long outage share a record, and the newest catch up", async () => {
   await using reminders = await Reminders.start();
   const { queues } = reminders.pawl.client;
   await reminders.set({ rrule: ["DTSTART:20270301T090000", "RRULE:FREQ=HOURLY"], timezone }, { misfire: { policy: "fire_all", max: 5 } });
@@ -224,9 +224,7 @@ test("an outage of more events than one turn takes on still catches up the newes
   await queues.resume("default");
   await reminders.pawl.advance("1m");
   assert.deepEqual(await reminders.records().then((all) => all.filter((text) => text.includes("missed"))), [
-    "03-01 09:00 missed (misfire) x128",
-    "03-06 17:00 missed (misfire) x128",
-    "03-12 01:00 missed (misfire) x3",
+    "03-01 09:00 missed (misfire) x259",
   ]);
   assert.deepEqual(
     reminders.attempts.map((text) => text.slice(-5)),

@@ -43,7 +43,7 @@ export const calendars: readonly Mutant[] = [
   }),
   mutant("H16.8", "moving runs off holidays skips a day", holidays, {
     file: "src/schedule/holidays.ts",
-    find: "day = Math.max(day, this.dayOf(nextMs) - 1);",
-    put: "day = Math.max(day + 1, this.dayOf(nextMs) - 1);",
+    find: "day = Math.max(day, this.dayOf(dueMs));",
+    put: "day = Math.max(day + 1, this.dayOf(dueMs));",
   }),
 ];

@@ -72,7 +72,7 @@ export const everyNode: readonly Mutant[] = [
     file: "src/jobs/apply/executions.ts", find: ".everyNode === true) cancelLive(state, slot);", put: ".everyNode === true) return;",
   }),
   mutant("H26j", "a change queues runs for an absent node", promises, {
-    file: "src/planner/changes.ts", find: "if (isMissed)", put: "if (false)",
+    file: "src/planner/schedules/settle.ts", find: "|| isMissed)", put: "|| false)",
   }),
   mutant("H9a", "each change during a pause queues another catch-up run", "test/jobs/pausedchanges.test.ts", {
     file: "src/jobs/schedules/breaks.ts", find: "lacksNode || isInPausedQueue(state, job))", put: "lacksNode)",

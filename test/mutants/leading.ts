@@ -96,7 +96,7 @@ export const leading: readonly Mutant[] = [
     put: "",
   }),
   mutant("H1f", "a change runs times that a restore left unknown", plannerRestored, {
-    file: "src/planner/changes.ts",
+    file: "src/planner/schedules/settle.ts",
     find: "isUnsure(state, job) ? state.unsureUntilMs : 0",
     put: "isUnsure(state, job) ? 0 : 0",
   }),
@@ -207,8 +207,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H9a", "missed runs leave no record", plannerPlanner, {
     file: "src/planner/schedules/misfire.ts",
-    find: "    writer.range(job, generation, revision, dueMs, missed.beforeLastMs, missed.count - 1, missed.lastMs);\n",
-    put: "",
+    find: "if (count > 1) writer.unrun(",
+    put: "if (count < 0) writer.unrun(",
   }),
   mutant("H10e", "missing history is given up before all members have answered", clusterHistoryfetch, {
     file: "src/cluster/snapshots/historyfetch.ts",

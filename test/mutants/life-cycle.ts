@@ -34,9 +34,9 @@ export const lifeCycle: readonly Mutant[] = [
     put: "",
   }),
   mutant("H9b", "pausing a schedule queues its waiting runs", pausing, {
-    file: "src/planner/changes.ts",
-    find: 'else if (updated === "paused")',
-    put: "else if (false)",
+    file: "src/planner/schedules/settle.ts",
+    find: 'else if (after === "paused" ||',
+    put: "else if (",
   }),
   mutant("H9b", "a paused one-off job misses its run", pausing, {
     file: "src/jobs/schedules/breaks.ts",

@@ -21,7 +21,7 @@ export const oneRun: readonly Mutant[] = [
     put: "this.fire(planType.due,",
   }),
   mutant("H27b", "a skipped time is the one that catches up", skips, {
-    file: "src/planner/schedulebook.ts", find: "return endsInSkip ?", put: "return false ?",
+    file: "src/planner/schedulebook.ts", find: "if (!skipped.includes(range.lastMs))", put: "if (true)",
   }),
   mutant("H27b", "a skip waits for a paused cluster", skips, {
     file: "src/planner/planner.ts", find: "this.writer.skipWaiting(nowMs);", put: "void 0;",

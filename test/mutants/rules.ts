@@ -15,7 +15,7 @@ export const timelines: readonly string[] = [
   ...lettered("H6", "n"),
   ...lettered("H7", "h"),
   ...lettered("H8", "f"),
-  ...lettered("H9", "e"),
+  ...lettered("H9", "f"),
   ...lettered("H10", "g"),
   ...lettered("H11", "d"),
   ...lettered("H12", "c"),

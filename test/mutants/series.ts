@@ -22,8 +22,23 @@ export const series: readonly Mutant[] = [
   }),
   mutant("H61c", "an event counts as recorded if a later one is", library, {
     file: "src/schedule/series.ts",
-    find: "fromMs <= eventMs && eventMs <= toMs",
-    put: "fromMs > 0 && eventMs <= toMs",
+    find: "starts.push(fromMs);",
+    put: "starts.push(0);",
+  }),
+  mutant("H9f", "the time before a series arrived is no break", "test/library/far-behind.test.ts", {
+    file: "src/planner/schedules/misfire.ts",
+    find: "arrivedAtMs(state, job) - 1",
+    put: "0",
+  }),
+  mutant("H1f", "a change queues every run of a job that is far behind", "test/library/far-behind.test.ts", {
+    file: "src/planner/schedules/settle.ts",
+    find: "private isBounded = false;",
+    put: "private isBounded = true;",
+  }),
+  mutant("H11a", "the halves of a batch have no keys", "test/library/far-behind.test.ts", {
+    file: "src/api/job-input/submit-batch.ts",
+    find: "key: `${origin.key} ${from}`",
+    put: "key: undefined",
   }),
   mutant("H61d", "a removed occurrence is retried", simulated, {
     file: "src/jobs/apply/applychanges.ts",
@@ -42,8 +57,8 @@ export const series: readonly Mutant[] = [
   }),
   mutant("H61f", "the other near events get no record", simulated, {
     file: "src/planner/schedules/skips.ts",
-    find: "const others = series.between(eventMs, nextMs);",
-    put: "const others = series.between(Infinity, nextMs);",
+    find: "const others = series.between(eventMs,",
+    put: "const others = series.between(Infinity,",
   }),
   mutant("H61g", "a set is applied to a later revision than it was computed from", library, {
     file: items,

@@ -251,9 +251,9 @@ test("H9: due times within the threshold fire one by one, whatever the policy", 
   assert.deepEqual(missed, []);
 });
 
-test("H9: fire_once fires one also when just as many were missed as one range may hold", () => {
+test("H9: fire_once fires one also when very many were missed, and counts them", () => {
   const minutely = { ...hourly, expression: "* * * * *" } as typeof hourly;
-  for (const count of [limits.missedPerRangeMax - 1, limits.missedPerRangeMax, limits.missedPerRangeMax + 1]) {
+  for (const count of [9_999, 10_001, 500_000]) {
     const { fired, missed } = catchUp(spec(minutely), (count - 1) * 60_000 + 1);
     assert.equal(fired.length, 1, `${count} missed`);
     assert.equal(missed.reduce((sum, [, , each]) => sum + each, 0) + 1, count);

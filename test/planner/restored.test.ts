@@ -6,7 +6,6 @@ import { tokenFloorAt } from "../../src/base/token.ts";
 import { coldKeys } from "../../src/jobs/tables/cold.ts";
 import { decodeRow } from "../../src/jobs/definition.ts";
 import type { RestoredCommand } from "../../src/jobs/command.ts";
-import { limits } from "../../src/limits.ts";
 import { planChange } from "../../src/planner/changes.ts";
 import type { Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
@@ -61,15 +60,15 @@ test("H15: what was due between backup and restore is recorded as unknown once, 
   }
 });
 
-test("H15: more due times than one record may hold become several, without gap or overlap", () => {
+test("H15: very many due times share one record", () => {
   const leader = new Leader();
   const minutes = { kind: "cron", expression: "* * * * *", timezone: "UTC", gap: "run_at_gap_end", overlap: "first" } as const;
   leader.machine.create("job", spec(minutes), NOON);
-  leader.pass((limits.missedPerRangeMax + 9) * 60 * SECOND);
+  leader.pass(10_009 * 60 * SECOND);
   leader.machine.entry([{ ...restore, atMs: leader.machine.clockMs }]);
   leader.settle();
   const counts = leader.machine.history.map(({ how, rangeCount }) => [how, rangeCount]);
-  assert.deepEqual(counts, [["unknown", limits.missedPerRangeMax], ["unknown", 10]]);
+  assert.deepEqual(counts, [["unknown", 10_010]]);
 });
 
 test("H15: with --catch-up, and in a cluster made by force, the misfire policy decides as after any downtime", () => {

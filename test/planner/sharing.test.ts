@@ -327,7 +327,7 @@ test("H1f: a run waiting when its job changes still runs, after the current one"
             [0, 20],
             ["skipped 10", "completed 0"],
           ]
-        : [[0], ["skipped 10", "skipped 20", "completed 0"]];
+        : [[0], ["skipped 10 x2", "completed 0"]];
     assert.deepEqual([play.dueOf("a"), play.records], expected);
   }
 });

@@ -72,7 +72,7 @@ test("missed runs are counted with the job's jitter, and only within the window"
   const missed = book.missed(job, firstMs, NOON + 600 * MINUTE);
   const lastMs = NOON + 60 * MINUTE + delayMs;
   const count = (lastMs - firstMs) / (10 * MINUTE) + 1;
-  assert.deepEqual(missed, { count, lastMs, beforeLastMs: lastMs - 10 * MINUTE, more: false });
+  assert.deepEqual(missed, { count, lastMs, beforeLastMs: lastMs - 10 * MINUTE, isEstimate: false });
   assert.equal(book.next(job, lastMs), 0);
   assert.equal(book.standIn(job, firstMs, 0, NOON), firstMs);
 });

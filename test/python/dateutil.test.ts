@@ -1,6 +1,5 @@
 // Compares recurrence rules with python-dateutil: the examples of RFC 5545, and random rules in zones with DST.
 // Two differences are on purpose. DTSTART is always an occurrence, and BYSETPOS counts the whole first week, as the RFC says.
-// An hourly rule is refused if it matches nothing in its first four years.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -103,8 +102,7 @@ await test("random rules have the same times, also with COUNT, UNTIL and EXDATE"
       found = pawlTimes(lines(), zone, untilMs);
     } catch (error) {
       assert.match(String(error), /matches no time/, what);
-      const isTooRare = rule.includes("HOURLY") && (times[1]?.[1] ?? 0) - (times[0] as Time)[1] > 4 * 365 * 86_400_000;
-      assert.ok(!isMatched || isTooRare || /WEEKLY.*BYSETPOS/.test(rule), what);
+      assert.ok(!isMatched || /WEEKLY.*BYSETPOS/.test(rule), what);
       refused++;
       continue;
     }

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { scheduleSpecOf, presentTimes } from "../../src/api/job-input/schedule.ts";
 import type { ScheduleBody } from "../../src/api/schemas.ts";
@@ -67,7 +70,7 @@ test("a rare rule goes on, and so does one behind a thousand exclusions", () => 
   const days = Array.from({ length: 1_000 }, (_, at) => Temporal.PlainDate.from("2027-03-01").add({ days: at }));
   const exclusions = `EXDATE:${days.map((day) => `${day.toString().replaceAll("-", "")}T090000`).join()}`;
   assert.deepEqual(times([START, "RRULE:FREQ=DAILY", exclusions], "UTC", 1), ["2029-11-25T09:00+00:00"]);
-  assert.throws(() => times([START, exclusions, "EXDATE:20400101"], "UTC", 1), /EXDATE has 1001 dates, and the limit is 1000/);
+  assert.throws(() => times([START, exclusions, "EXDATE:20400101"], "UTC", 1), /EXDATE has over 1000 entries/);
 });
 
 test("whatever Pawl can't honor is refused by name", () => {
@@ -85,8 +88,8 @@ test("whatever Pawl can't honor is refused by name", () => {
     "FREQ=MONTHLY;BYMONTHDAY=0": /BYMONTHDAY is "0"; expected 1 to 31, or -31 to -1/,
     "FREQ=WEEKLY;BYDAY=MON": /BYDAY is "MON"/,
     "FREQ=WEEKLY;WKST=1MO": /WKST is "1MO"/,
-    "FREQ=WEEKLY;BYDAY=2MO": /BYDAY with numeric value must not be used unless FREQ is MONTHLY/,
-    "FREQ=MONTHLY;BYWEEKNO=3": /BYWEEKNO must not be used/,
+    "FREQ=WEEKLY;BYDAY=2MO": /doesn't allow a number in BYDAY with FREQ=WEEKLY/,
+    "FREQ=MONTHLY;BYWEEKNO=3": /doesn't allow BYWEEKNO with FREQ=MONTHLY/,
     "FREQ=DAILY;COUNT=2;UNTIL=20280101": /COUNT or UNTIL, but not both/,
     "FREQ=DAILY;UNTIL=2028-01-01": /UNTIL has "2028-01-01"/,
     "RSCALE=HEBREW;FREQ=YEARLY": /"RSCALE", which isn't supported/,
@@ -117,4 +120,41 @@ test("whatever Pawl can't honor is refused by name", () => {
 test("week 53 exists only in the years that have one", () => {
   const rule = ["DTSTART:20210401T090000", "RRULE:FREQ=YEARLY;BYWEEKNO=53;BYDAY=SA"];
   assert.deepEqual(times(rule, "UTC", 2), ["2021-04-01T09:00+00:00", "2027-01-02T09:00+00:00"]);
+});
+
+test("a year out of range works, or its refusal names the range", () => {
+  for (const until of ["23000101", "29991231", "99991231T235959Z"])
+    assert.equal(times([START, `RRULE:FREQ=DAILY;UNTIL=${until}`], "UTC", 3).length, 3);
+  assert.deepEqual(times([START, "RRULE:FREQ=DAILY;UNTIL=00010101T000000Z"], "Europe/Berlin", 3), []);
+  const birthday = ["DTSTART;VALUE=DATE:16040229", "RRULE:FREQ=YEARLY", "EXDATE:16080229T000000Z,20000229,99991231T235959Z"];
+  assert.deepEqual(times(birthday, "Europe/Berlin", 2), ["2004-02-29T00:00+01:00", "2008-02-29T00:00+01:00"]);
+  for (const rrule of [["DTSTART:00010101"], ["DTSTART:23000101"], [START, "RDATE:99991231T230000Z"]]) {
+    assert.throws(() => times(rrule, "Europe/Berlin", 1), /is in the year \d+, but a rule's occurrences must be in the years 1600 to 2299/);
+  }
+});
+
+test("two names of one zone agree, also those that only Intl knows", () => {
+  for (const [one, other] of [
+    ["US/Pacific-New", "America/Los_Angeles"],
+    ["EST5EDT", "America/New_York"],
+    ["Etc/UTC", "utc"],
+  ]) {
+    assert.equal(times(`DTSTART;TZID=${one}:20270301T090000`, other, 1).length, 1);
+  }
+  assert.throws(() => times("DTSTART;TZID=Canada/East-Saskatchewan:20270301T090000", "UTC", 1), /remove one of the two/);
+});
+
+test("blank lines are passed over, and lists are refused before their dates or zones are read", () => {
+  // In quadratic time, this would take ten minutes.
+  assert.equal(times([`${START}\nRRULE:FREQ=DAILY\n${" \n".repeat(500_000)}`], "UTC", 2).length, 2);
+  assert.throws(() => times([START, `EXDATE:${"wrong,".repeat(100_000)}`], "UTC", 1), /EXDATE has over 1000 entries/);
+  const lines = Array.from({ length: 51 }, (_, at) => `EXDATE;TZID=Unknown/${at}:20270302T090000`);
+  assert.throws(() => times([START, ...lines], "UTC", 1), /in other zones from over 50 years/);
+});
+
+test("stored rules keep the times and the words that 0.8.0 gave them, also on a Node.js without Temporal", () => {
+  const printed = execFileSync(process.execPath, ["--no-harmony-temporal", join(import.meta.dirname, "rule-readings.ts")], {
+    encoding: "utf8",
+  });
+  assert.equal(printed, readFileSync(join(import.meta.dirname, "rule-readings.txt"), "utf8"));
 });

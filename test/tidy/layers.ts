@@ -129,8 +129,6 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   aws4fetch: ["storage"],
   "@rgrove/parse-xml": ["storage"],
   "cron-parser": ["base", "migrations"],
-  "rrule-temporal": ["schedule"],
-  "rrule-temporal/totext": ["schedule"],
   "smol-toml": ["config"],
   yaml: ["cli", "kubernetes"],
   "js-yaml": ["cli"],

@@ -4,11 +4,9 @@
 import { PawlError } from "../../base/errors.ts";
 import { parseDuration } from "../../base/time.ts";
 import type { JobSpec } from "../../definition/spec.ts";
-import { withMode, type CreateMode } from "../../jobs/bulk.ts";
+import type { CreateMode } from "../../jobs/bulk.ts";
 import type { ExistingJob } from "../../jobs/reply.ts";
-import type { ChangeOrigin } from "../../jobs/views.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
-import type { Backend, BulkReply } from "../backend.ts";
 import { jobSpecOf, type Known } from "../parse.ts";
 import { checkEventsLeft } from "./schedule.ts";
 import type { CreateQuery, NewJobBody } from "../schemas.ts";
@@ -74,10 +72,6 @@ function declaring(known: Known, jobType: string): Known {
 }
 
 /** Submits a copy of the batch, because the core takes ownership of the bytes. */
-export function submitBatch(backend: Backend, batch: Uint8Array, mode: CreateMode | undefined, origin: ChangeOrigin): Promise<BulkReply> {
-  return backend.bulk(mode === undefined ? batch.slice() : withMode(batch, mode), origin);
-}
-
 export type AcceptedJob = { readonly status: ExistingJob["status"]; readonly job_id: string; readonly receipt?: string };
 
 export function presentAccepted(jobId: string, { ifExists }: CreateMode, existing: ExistingJob | undefined, index: number): AcceptedJob {

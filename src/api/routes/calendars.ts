@@ -3,11 +3,11 @@
 import { advice } from "../../base/values.ts";
 import { nearest } from "../../base/didyoumean.ts";
 import { PawlError } from "../../base/errors.ts";
-import { formatInstant } from "../../base/time.ts";
+import { formatDay, formatInstant } from "../../base/time.ts";
 import type { Answer, ChangeOrigin, Consistency } from "../../jobs/views.ts";
 import type { CalendarDate, CalendarFields } from "../../jobs/schedules/calendars.ts";
 import { limits } from "../../limits.ts";
-import { weekdayNames } from "../../schedule/holidays.ts";
+import { calendarDays, stretchesOf, weekdayNames, type CalendarDays } from "../../schedule/holidays.ts";
 import type { System } from "../../system.ts";
 import * as answers from "../answers.ts";
 import type { Backend } from "../backend.ts";
@@ -85,7 +85,18 @@ export function parseCalendarBody({ dates = [], weekend = [] }: NewCalendarBody)
   }
   const sorted = [...named].sort(([a], [b]) => (a < b ? -1 : 1));
   const days = sorted.map(([date, names]): CalendarDate => (names.length === 0 ? { date } : { date, name: names.join(", ") }));
+  checkDaysInRow(calendarDays(named.keys(), weekend));
   return { dates: days, weekend: weekdayNames.filter((day) => weekend.includes(day)) };
+}
+
+function checkDaysInRow(days: CalendarDays): void {
+  const max = limits.daysOffInRowMax;
+  const long = stretchesOf(days)
+    .values()
+    .find(({ first, last }) => last - first >= max);
+  if (long === undefined) return;
+  const why = `over ${max} days in a row are off, from ${formatDay(long.first)} on; to stop jobs for that long, pause them or set start_at`;
+  throw new PawlError("unprocessable", `dates: ${why}`, { field: "dates" });
 }
 
 function checkDate(date: string, field: string): void {

@@ -65,9 +65,10 @@ async function pastTimes(backend: Backend, origin: Reader, jobId: string, within
       lateness_ms,
       range_to,
       range_count,
+      range_count_estimated,
       event_time,
     } = presentExecution(view);
-    const range = range_to === undefined ? {} : { range_to, range_count };
+    const range = range_to === undefined ? {} : { range_to, range_count, range_count_estimated };
     return { at, status, execution_id, reason: reason ?? error, lateness_ms, ...range, event_time };
   });
 }

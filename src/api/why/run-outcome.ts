@@ -5,6 +5,7 @@ import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, REQUESTS_WAIT, TARGET_WAIT } from "../../jobs/views/waiting.ts";
 import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
+import { BACKLOG } from "../../jobs/history.ts";
 import { CROWDED } from "../../jobs/schedules/events.ts";
 import { EXPIRED } from "../../jobs/schedules/expiry.ts";
 import type { ExecutionView, ExecutionViewStatus, WaitingFor } from "../../jobs/views.ts";
@@ -150,7 +151,9 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   const { status, reason = "", executionId, rangeCount = 1 } = run;
   const id = job.jobId;
   const again = `${advice`job trigger ${id}`} runs it now`;
-  const others = ["", "", " The same goes for one adjacent run."][rangeCount] ?? ` The same goes for ${rangeCount - 1} adjacent runs.`;
+  const about = run.isCountEstimated ? "about " : "";
+  const others =
+    ["", "", " The same goes for one adjacent run."][rangeCount] ?? ` The same goes for ${about}${rangeCount - 1} adjacent runs.`;
   if (reason === NODE_GONE) {
     return { code: "missed", text: `It was missed: its node was offline and then lost this copy of the job.${others}`, next: SEE_NODES };
   }
@@ -163,6 +166,10 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
   }
   if (status === "missed" && reason === CROWDED) {
     return { code: "missed", text: `It was missed: several events were due at once, and only the next one ran.${others}`, next: again };
+  }
+  if (status === "missed" && reason === BACKLOG) {
+    const cause = "the job was changed while it was far behind, and only its newest runs were queued";
+    return { code: "missed", text: `It was missed: ${cause}.${others}`, next: again };
   }
   if (status === "skipped" && reason === "passed") {
     return {

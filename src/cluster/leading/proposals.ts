@@ -167,6 +167,13 @@ export class Proposals {
     for (const change of changes) this.count(change, 1);
   }
 
+  /** Lets everybody else's changes go before those of a caller who has used up a turn. Each caller's changes keep their order. */
+  moveBack(principal: string | undefined): void {
+    const { own = [], others = [] } = Object.groupBy(this.queue, ({ change }) =>
+      "by" in change && change.by?.principal === principal ? "own" : "others");
+    this.queue = [...others, ...own];
+  }
+
   /** The entry that this node proposed at `index` is applied, or another one took its place (Q1). */
   applied(index: number, term: number, replies: readonly (Reply | undefined)[], idSpace: string, tookMs: number): void {
     while (this.inFlight.length > 0 && (this.inFlight[0] as InFlight).index <= index) {

@@ -18,7 +18,7 @@ import { isAtLetters, type OperationRow, type Selection } from "../../jobs/opera
 import { unlessMissing } from "../../jobs/views/bodies.ts";
 import { limits } from "../../limits.ts";
 import { spaceLimits } from "../../limits/space.ts";
-import { settleItems } from "../../planner/changes.ts";
+import { settleItems } from "../../planner/schedules/settle.ts";
 import type { Served } from "../../planner/schedules/misfire.ts";
 import { refreshResumeStep, ResumedDue } from "../../planner/operations.ts";
 import type { ScheduleBook } from "../../planner/schedulebook.ts";

@@ -101,7 +101,8 @@ export function runFacts(run: Execution): readonly FactRow[] {
         {(run.range_count ?? 1) > 1 ? (
           <>
             {" "}
-            to <Time at={run.range_to} seconds />, {run.range_count} times
+            to <Time at={run.range_to} seconds />, {run.range_count_estimated && "about "}
+            {run.range_count} times
           </>
         ) : null}
       </>,

@@ -96,7 +96,7 @@ function Row({ run, rows, times, hasEnd, isGone }: RowProps) {
       </td>
       <td class="fit">
         {id === null ? due : <a href={to(["executions", id])}>{due}</a>}
-        {many > 1 ? `, ${many.toLocaleString("en")} times` : ""}
+        {many > 1 ? `, ${run.range_count_estimated ? "about " : ""}${many.toLocaleString("en")} times` : ""}
       </td>
       {hasEnd ? <td class="fit soft later">{isOpen(run) ? "not yet" : <Time at={run.end_time ?? run.scheduled_at} seconds />}</td> : null}
       <td class="fit num when">{took === undefined ? "" : duration(took)}</td>

@@ -33,6 +33,7 @@ import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.
 import { keepPlace } from "../keys/places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
 import { CROWDED, recordEvents, isSeriesJob } from "../schedules/events.ts";
+import { BACKLOG } from "../history.ts";
 import { dueExpiresAtMs, EXPIRED, runExpiresAtMs } from "../schedules/expiry.ts";
 import { correctRun } from "../targets/corrected-runs.ts";
 
@@ -69,6 +70,7 @@ export function applyPlan(state: State, items: Uint8Array): void {
     else if (item.type === planType.passed) applyUnrun(state, item, "skipped", "overlap");
     else if (item.type === planType.expired) applyUnrun(state, item, "missed", EXPIRED);
     else if (item.type === planType.crowded) applyUnrun(state, item, "missed", CROWDED);
+    else if (item.type === planType.backlog) applyUnrun(state, item, "missed", BACKLOG);
     else if (item.type === planType.expire) applyExpire(state, item);
     else if (item.type === planType.withdraw) applyWithdraw(state, item);
     else if (item.type === planType.yield) applyYield(state, item);
@@ -216,7 +218,7 @@ function applyUnrun(state: State, item: PlanCursor, how: Ending, reason: string)
   // The job must not finish before the pause that follows in this entry, which would then be refused (H9b).
   const awaitsPause = item.type === planType.paused && item.nextDueMs === 0;
   if (awaitsPause) state.jobs.mark(item.job, jobFlags.paused, true);
-  recordUnrun(state, item.job, ending[how], item.atMs, item.toMs, item.count, reason);
+  recordUnrun(state, item.job, ending[how], item.atMs, item.toMs, item.count, reason, item.isEstimate);
   if (!awaitsPause) return;
   state.jobs.mark(item.job, jobFlags.paused, false);
   state.pausing.push(item.job);

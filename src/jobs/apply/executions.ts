@@ -361,14 +361,16 @@ function freeSlot(state: State, slot: number, job: number): void {
 }
 
 /** A due time, or a range of them, that became no execution; a job that has no other ends with it. */
-export function recordUnrun(state: State, job: number, how: number, fromMs: number, toMs: number, count: number, reason: string): void {
+export function recordUnrun(
+  state: State, job: number, how: number, fromMs: number, toMs: number, count: number, reason: string, isEstimate = false,
+): void {
   startInterval(state, job, 0);
   const { record } = state;
   const leaving = leavingWith(state, job, 0);
   record.sequence = 0;
   record.origin = origin.scheduled;
   record.ending = how;
-  record.attempts = 0;
+  record.attempts = Number(isEstimate);
   record.scheduledAtMs = fromMs;
   record.startAtMs = 0;
   record.endAtMs = state.clockMs;

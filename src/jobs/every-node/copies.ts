@@ -122,11 +122,11 @@ function scheduleCopy(state: State, copy: number, dueMs: number): void {
   leaveIfDone(state, copy);
 }
 
-function recordMissed(state: State, copy: number, { fromMs, toMs, count, nextMs }: MissedRuns): void {
+function recordMissed(state: State, copy: number, { fromMs, toMs, count, nextMs, isEstimate }: MissedRuns): void {
   const { jobs, everyNode } = state;
   if (jobs.dueAtMs[copy] !== fromMs || toMs > state.clockMs) return;
   jobs.lastAtMs[copy] = toMs;
   makeDue(state, copy, nextMs);
-  recordUnrun(state, copy, ending.missed, fromMs, toMs, count, NODE_GONE);
+  recordUnrun(state, copy, ending.missed, fromMs, toMs, count, NODE_GONE, isEstimate);
   everyNode.changes++;
 }

@@ -33,7 +33,13 @@ export type CopiesOrder = {
   readonly waiting?: readonly (JobRef & { readonly node: string })[];
   readonly ended?: readonly JobRef[];
 };
-export type MissedRuns = { readonly fromMs: number; readonly toMs: number; readonly count: number; readonly nextMs: number };
+export type MissedRuns = {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly count: number;
+  readonly nextMs: number;
+  readonly isEstimate?: true;
+};
 
 /** The reason recorded for runs that a node missed before its copy was dropped. */
 export const NODE_GONE = "node_gone";

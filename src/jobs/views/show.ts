@@ -138,7 +138,7 @@ export function showRecord(state: State, row: HistoryRow, jobId: string): Execut
     kind: originName(row.origin),
     scheduledAtMs: row.scheduledAtMs,
     status,
-    attempt: row.attempts,
+    attempt: isRange ? 0 : row.attempts,
     losses: isRange ? undefined : present(row.rangeCount),
     fencingToken: row.token === 0 ? undefined : tokenText(row.token, state.shard),
     nodeId: nodeOfRecord(state, row),
@@ -149,6 +149,7 @@ export function showRecord(state: State, row: HistoryRow, jobId: string): Execut
     ...(status === "completed" && note !== undefined && { warning: note }),
     rangeToMs: isRange ? row.rangeToMs : undefined,
     rangeCount: isRange ? row.rangeCount : undefined,
+    ...(isRange && row.attempts > 0 && { isCountEstimated: true }),
   };
 }
 

@@ -158,6 +158,13 @@ export class Shares {
     this.gates.started();
   }
 
+  /** A job with a costly schedule takes further turns of its queue, so that other queues get as much of the leader's time. */
+  charge({ share }: Flow, turns: number): void {
+    const { parent } = share;
+    this.moveBack(parent, parent.pass + turns / parent.family.weight, this.busy);
+    this.moveBack(share, share.pass + turns / share.queue.innerWeight, parent.busy);
+  }
+
   private join(share: QueueShare): void {
     if (share.at !== -1 || share.isClosed) return;
     share.parent.busy.place(share);

@@ -3,14 +3,14 @@
 // - A run that falls due during the scan is delayed but not lost. Its job is re-armed even if the due time hasn't changed.
 
 import type { Command, RedueRow } from "../../jobs/command.ts";
-import { mayHaveEvents } from "../../jobs/schedules/events.ts";
 import type { State } from "../../jobs/state.ts";
 import type { Refresh } from "../../jobs/schedules/calendars.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { limits } from "../../limits.ts";
+import { searches } from "../../schedule/steps.ts";
 import type { ScheduleBook } from "../schedulebook.ts";
 
-/** How many jobs to scan before checking the time budget again. */
+/** How many jobs to scan before checking the time budget again, unless one of them needs a search. */
 const JOBS_PER_SLICE = 256;
 
 export class CalendarRefresh {
@@ -40,9 +40,8 @@ export class CalendarRefresh {
     this.named ??= this.schedulesNaming(refresh.name);
     while (this.job !== 0 && this.rows.length < limits.redueRowsMax) {
       if (isOver()) return undefined;
-      for (let left = JOBS_PER_SLICE; left > 0 && this.job !== 0; left--) {
+      for (let left = JOBS_PER_SLICE, { steps } = searches; left > 0 && this.job !== 0 && steps === searches.steps; left--) {
         if (this.named[jobs.schedule[this.job] as number] === 1) this.add(this.job, refresh, nowMs);
-        if (mayHaveEvents(this.state, this.job)) left -= limits.rowsPerSeries;
         this.job = jobs.pool.nextUsed(this.job);
       }
     }

@@ -5,11 +5,13 @@ import { settingsOf } from "../../jobs/definition.ts";
 import { eventOfRun, isSeriesJob, recordedEvents } from "../../jobs/schedules/events.ts";
 import { origins } from "../../jobs/history.ts";
 import { PlanCursor, PlanWriter } from "../../jobs/items.ts";
+import { readChanges } from "../../jobs/past.ts";
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { eventsOf } from "../../schedule/schedule.ts";
 import { Series } from "../../schedule/series.ts";
+import { searches } from "../../schedule/steps.ts";
 import { withDays } from "./calendars.ts";
 
 const SCHEDULED = origins.indexOf("scheduled");
@@ -17,8 +19,19 @@ const SCHEDULED = origins.indexOf("scheduled");
 /** Reads the job's definition. */
 export function seriesOf(state: State, job: number): Series {
   const { jobs } = state;
-  const schedule = withDays(state, settingsOf(definitionOf(state, job)).schedule as ScheduleSpec);
+  const definition = definitionOf(state, job);
+  const schedule = withDays(state, settingsOf(definition).schedule as ScheduleSpec);
+  searches.steps += definition.specJson.length >> 4;
   return new Series(schedule, jobs.idHash[job] as number, recordedEvents(state, job), jobs.dueAtMs[job]);
+}
+
+/** When a series got its definition, or 0 for another job. With `as_of`, it can have earlier due times, which nobody could serve. */
+export function arrivedAtMs(state: State, job: number): number {
+  if (!isSeriesJob(state, job)) return 0;
+  const definition = definitionOf(state, job);
+  const atMs = readChanges(definition, state.jobs.revision[job] as number)?.turns.at(-1)?.atMs ?? definition.createdAtMs;
+  // The clock may have been set back since.
+  return atMs <= state.clockMs ? atMs : 0;
 }
 
 /** Whether the job's next run is set to be skipped. */

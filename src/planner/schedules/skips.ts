@@ -17,16 +17,19 @@ import type { SkipChange, SkipOrder, Skipping, SkipView, SkipWindow } from "../.
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { isUsedUp } from "../../jobs/schedules/run-counts.ts";
 import { NEXT_RUN, type SkipRow } from "../../jobs/schedules/skips.ts";
+import { supports } from "../../base/state-versions.ts";
+import type { DueRange } from "../../schedule/ranges.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
 import { withDays } from "./calendars.ts";
 import { seriesOf } from "./series.ts";
 
-type Span = Parameters<PlanWriter["range"]>;
+/** Why due times get a record instead of runs. PlanWriter has an item for each. */
+export type UnrunKind = "range" | "unsure" | "passed" | "paused" | "expired" | "backlog";
+type Counted = Pick<DueRange, "count" | "isEstimate" | "lastMs">;
+type Piece = Counted & { readonly fromMs: number; readonly nextMs: number };
 
 /** A PlanWriter that splits each range of due times wherever the job has a skipped run, and names the events of a series. */
 export class SkipAwareWriter extends PlanWriter {
-  /** How many events of series it has named. */
-  eventCount = 0;
   private readonly state: State;
   private readonly book: ScheduleBook;
 
@@ -49,25 +52,33 @@ export class SkipAwareWriter extends PlanWriter {
     const series = isSeriesJob(this.state, job) ? this.book.series(job) : undefined;
     if (series === undefined) return super.fire(type, job, generation, revision, dueMs, nextMs, to);
     const eventMs = series.eventOf(dueMs);
-    const others = series.between(eventMs, nextMs);
-    this.eventCount += 1 + (others?.count ?? 0);
+    const others = series.between(eventMs, nextMs, this.book.stepsMax);
     this.events(eventMs, eventMs);
     super.fire(type, job, generation, revision, dueMs, others === undefined ? nextMs : dueMs + 1, to);
     if (others === undefined) return;
-    this.events(others.fromMs, others.toMs);
-    super.span(planType.crowded, job, generation, revision, dueMs + 1, dueMs + 1, others.count, nextMs);
+    if (others.isEstimate) this.estimate();
+    this.events(others.fromMs, others.lastMs);
+    this.span(planType.crowded, job, generation, revision, dueMs + 1, dueMs + 1, others.count, nextMs);
   }
 
-  protected override span(type: number, ...span: Span): void {
-    for (const [job, generation, revision, fromMs, toMs, count, nextMs] of this.pieces(span)) {
-      const series = isSeriesJob(this.state, job) ? this.book.series(job) : undefined;
+  /** Records the job's due times from `firstMs` to the end of `range`, and moves the job to the one after them. */
+  unrun(kind: UnrunKind, job: number, firstMs: number, range: Counted): void {
+    const { state, book } = this;
+    const series = isSeriesJob(state, job) ? book.series(job) : undefined;
+    const item = kind === "backlog" && !supports(state, "farBehind") ? "range" : kind;
+    const pieces = this.pieces(job, { ...range, fromMs: firstMs, nextMs: book.next(job, range.lastMs) });
+    for (const { fromMs, lastMs, nextMs, ...dueTimes } of pieces) {
       const eventMs = series?.eventOf(fromMs) ?? 0;
-      const others = series?.between(eventMs, nextMs);
-      const eventCount = series === undefined ? 0 : 1 + (others?.count ?? 0);
-      this.eventCount += eventCount;
-      if (series !== undefined) this.events(eventMs, others?.toMs ?? eventMs);
-      super.span(type, job, generation, revision, fromMs, toMs, eventCount || count, nextMs);
+      const others = series?.between(eventMs, nextMs, book.stepsMax / (range.isEstimate ? pieces.length : 1));
+      const { count, isEstimate } = series === undefined ? dueTimes : { ...others, count: 1 + (others?.count ?? 0) };
+      if (isEstimate) this.estimate();
+      if (series !== undefined) this.events(eventMs, others?.lastMs ?? eventMs);
+      this[item](job, state.jobs.generation[job] as number, state.jobs.revision[job] as number, fromMs, lastMs, count, nextMs);
     }
+  }
+
+  protected override estimate(): void {
+    if (supports(this.state, "farBehind")) super.estimate();
   }
 
   isSkipped(job: number, dueMs: number): boolean {
@@ -90,22 +101,23 @@ export class SkipAwareWriter extends PlanWriter {
       const dueMs = state.jobs.dueAtMs[job] as number;
       const isDue = dueMs !== 0 && dueMs <= nowMs && !awaitsRefresh(state, job, dueMs) && !isUnsure(state, job);
       if (isDue && this.isSkipped(job, dueMs)) this.skip(job, dueMs);
-      if (this.count >= max) return;
+      if (this.count >= max || this.book.slice.isOver) return;
     }
   }
 
   /** Splits a range at every skip. Even a skip that no longer matches a due time counts, since the state machine still honors it. */
-  private pieces(span: Span): readonly Span[] {
-    const [job, generation, revision, fromMs, toMs, , nextDueMs] = span;
-    if (fromMs === toMs || !this.state.skips.has(job)) return [span];
-    const instants = this.book.skipped(job);
-    const pieces: Span[] = [];
-    for (let atMs = fromMs; atMs !== 0 && atMs <= toMs;) {
-      const skipMs = Math.min(...instants.filter((each) => each >= atMs));
-      const { lastMs, count } = this.book.between(job, atMs, Math.max(atMs, Math.min(toMs, skipMs - 1)));
-      const nextMs = lastMs === toMs ? nextDueMs : this.book.next(job, lastMs);
-      pieces.push([job, generation, revision, atMs, lastMs, count, nextMs]);
-      atMs = nextMs;
+  private pieces(job: number, whole: Piece): readonly Piece[] {
+    const { book } = this;
+    if (whole.fromMs === whole.lastMs || !this.state.skips.has(job)) return [whole];
+    const instants = book.skipped(job);
+    const pieces: Piece[] = [];
+    for (let fromMs = whole.fromMs; fromMs !== 0 && fromMs <= whole.lastMs;) {
+      const skipMs = Math.min(...instants.filter((each) => each >= fromMs));
+      const toMs = Math.max(fromMs, Math.min(whole.lastMs, skipMs - 1));
+      const range = book.sharedBy(whole.isEstimate ? instants.length + 1 : 1, () => book.between(job, fromMs, toMs));
+      const nextMs = book.next(job, range.lastMs);
+      pieces.push({ ...range, fromMs, nextMs });
+      fromMs = nextMs;
     }
     return pieces;
   }

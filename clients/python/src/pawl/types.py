@@ -933,6 +933,7 @@ class _ExecutionOptional(TypedDict, total=False):
     waits: list[ExecutionWaitsItem]
     range_to: str
     range_count: int
+    range_count_estimated: bool
     attempts: list[ExecutionAttemptsItem]
     redrive_of: str
     upstream: list[ExecutionUpstreamItem]
@@ -1878,6 +1879,7 @@ class _JobsOccurrencesResponseOccurrencesItemRequired(TypedDict):
 class _JobsOccurrencesResponseOccurrencesItemOptional(TypedDict, total=False):
     range_to: str
     range_count: int
+    range_count_estimated: bool
     event_time: str
 
 

@@ -171,7 +171,8 @@ function ruleDays(event: CalendarEvent, rule: string, first: number, last: numbe
   try {
     // A holiday can be older than any DTSTART that a job may have.
     const recurrence = { ...readRecurrence(["DTSTART:20000101", `RRULE:${rule}`], "UTC"), startMs: first * DAY_MS };
-    const days = last < first ? [] : ruleTimes(recurrence, last * DAY_MS).map((ms) => ms / DAY_MS);
+    const times = ruleTimes(recurrence, first * DAY_MS, last * DAY_MS).take(recurrence.count ?? Number.POSITIVE_INFINITY);
+    const days = Array.from(times, (ms) => ms / DAY_MS);
     return { days, hasEnded: days.length === recurrence.count };
   } catch (error) {
     throw error instanceof PawlError ? refused(event, error.message.replace(`${error.field}: `, "")) : error;
