@@ -7,6 +7,7 @@ import { cpSync, mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writ
 import { join } from "node:path";
 import { test } from "node:test";
 import { DAY_MS, HOUR_MS } from "../../src/base/duration.ts";
+import { logEndNote } from "../../src/config/identity.ts";
 import { freePorts, ran, root, temporaryFolder, type RealNode } from "../support/processes.ts";
 import { linux, requires, rootUser } from "../support/requires.ts";
 import { HealthRig } from "./health-rig.ts";
@@ -219,6 +220,8 @@ async function lostWrites(rig: HealthRig): Promise<void> {
     await n3.kill("SIGKILL");
     for (const name of readdirSync(n3.dataDir).filter(isData)) rmSync(join(n3.dataDir, name), { recursive: true });
     for (const name of readdirSync(older).filter(isData)) cpSync(join(older, name), join(n3.dataDir, name), { recursive: true });
+    // Otherwise the node would notice the loss itself.
+    await logEndNote(n3.dataDir).write({ segment: 1, write: 1 });
     await rig.restart(n3);
   };
   await rig.trial(

@@ -42,9 +42,10 @@ test("a data directory belongs to one node of one cluster, and to one process", 
   node.start();
   await node.ready();
   const identity = join(node.dataDir, "identity.json");
-  const claimed = readFileSync(identity, "utf8");
+  const starts = (): unknown => JSON.parse(readFileSync(identity, "utf8")).incarnation;
+  const claimed = starts();
   const second = await ran(["start", "--config", node.configFile, "--api-listen", "127.0.0.1:0"]);
-  assert.equal(readFileSync(identity, "utf8"), claimed, "the second process has not counted as a start");
+  assert.equal(starts(), claimed, "the second process has not counted as a start");
   assert.match(second.stderr, /in use|another process|is running/);
   assert.deepEqual([second.code, second.stderr.trimEnd().split("\n").length], [2, 1], second.stderr);
   assert.ok(await node.isReady(), "the first process goes on");
