@@ -1,12 +1,11 @@
 // Notices when somebody deletes or empties the files of an open database. LevelDB would go on writing to a file that no start can find,
 // and call each write durable (H8).
 
-import { existsSync, readdirSync, readSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { WRITE_AHEAD_FILE } from "./folder-check.ts";
 import type { Manifest } from "./manifest.ts";
-import { withOpenFile } from "./table-checks.ts";
 import { tableName } from "./table-format.ts";
 import { TYPE_AT, writeAheadName } from "./writeahead.ts";
 
@@ -44,7 +43,7 @@ export class OpenFolder {
 
   /** Looks for the files that only a start reads, or only some reads do. */
   async otherLoss(): Promise<string | undefined> {
-    const names = new Set(await readdir(this.folder));
+    const names = new Set(await readdir(this.folder).catch(() => []));
     const needed = (): string[] => ["CURRENT", this.manifest.name, ...this.manifest.tables().map(tableName)];
     // A compaction may add or remove a table at any moment.
     const lost = needed().find((name) => !names.has(name) && !existsSync(join(this.folder, name)) && needed().includes(name));
@@ -69,10 +68,14 @@ export class OpenFolder {
 
 /** A file that was emptied and then written to begins with zeros, and no record has the type 0. */
 function stateOf(path: string): "missing" | "empty" | "written" {
+  let file: number | undefined;
   try {
-    return withOpenFile(path, (file) => readSync(file, type, 0, 1, TYPE_AT)) === 0 || type[0] === 0 ? "empty" : "written";
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return "missing";
-    throw error;
+    file = openSync(path, "r");
+    return readSync(file, type, 0, 1, TYPE_AT) === 0 || type[0] === 0 ? "empty" : "written";
+  } catch {
+    // Jobs may have taken every descriptor, and a write needs none.
+    return existsSync(path) ? "written" : "missing";
+  } finally {
+    if (file !== undefined) closeSync(file);
   }
 }
