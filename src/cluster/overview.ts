@@ -4,12 +4,13 @@ import { isAvoidedBy, unfitText, type UnfitNode } from "../jobs/views/unfit-node
 import { eventCode } from "../jobs/tables/eventlog.ts";
 import type { Answer, FiguresView, JobView, NodeView, Page, Query, QueueView, Waits } from "../jobs/views.ts";
 import { totalSlots } from "../jobs/views/nodes.ts";
-import { queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
+import { queueNames, queuesIn, waitsInNamespaces } from "../jobs/views/queues.ts";
 import { nodesAwaited, unreachableBlocker } from "../jobs/views/unreachable.ts";
 import type { LeaderWaits } from "./answers/stats/leaderwaits.ts";
 import type { Queries } from "./answers/queries.ts";
 import { liveStatsOf, startDelayP99Ms, type StatsSource } from "./figures/livestats.ts";
 import { within } from "./answers/namespaces/visibility.ts";
+import { ascending, Shortlist } from "./answers/search/shortlist.ts";
 import type { Caller } from "./answers/slices.ts";
 
 type Core = StatsSource & { readonly queries: Queries };
@@ -132,11 +133,13 @@ function withAvoided(job: JobView, awaited: readonly string[], unfit: readonly U
 export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Leader): Promise<Page<QueueView>> {
   const {
     replica: { state },
-    queries: { spaceCounts, jobTypes },
+    queries: { spaceCounts, jobTypes, slices },
   } = core;
   const { namespaces: names } = within(state, query);
   const used = await jobTypes.queuesOfFinished(names);
-  if (names === undefined) return queuesIn(state, await leader.now(), query, undefined, undefined, used);
-  const { queues: running } = await spaceCounts.of(names);
-  return queuesIn(state, waitsInNamespaces(await leader.forTeams(), names), query, running, names, used);
+  const running = names && (await spaceCounts.of(names)).queues;
+  const first = new Shortlist<string>(query.limit + 1, ascending);
+  await slices.begin(Number.POSITIVE_INFINITY).each(queueNames(state, query, running, names, used), (name) => name && first.add(name));
+  const waits = names === undefined ? await leader.now() : waitsInNamespaces(await leader.forTeams(), names);
+  return queuesIn(state, waits, query, first.items, running, names);
 }

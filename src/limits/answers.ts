@@ -58,6 +58,15 @@ export const answerLimits = {
   countedBlocksKeptMax: 16_384,
   countedFiltersKeptMax: 8,
   searchMaxChars: 256,
+  /** How much of a job's text is searched in all, to tell which bulk operations paused or resumed it. */
+  explainedSearchChars: 262_144,
+  /** A page of jobs ends early once its payloads and schedules weigh this many characters. Each JSON value adds `listedValueChars`. */
+  listedMaxChars: 16 * 1024 * 1024,
+  listedValueChars: 256,
+  /** A graph takes no further jobs once it has this many dependencies. */
+  graphEdgesMax: 10_000,
+  /** Dead letters in more places than this are grouped by a scan, because merging their kept groups takes one step. */
+  mergedPlacesMax: 2_048,
   /** How many ids a wide search derives from its text and looks up before it scans, and how many of those jobs come first. */
   exactLookupsMax: 512,
   exactMatchesMax: 6,

@@ -42,7 +42,7 @@ export const operationLimits = {
   triggeredPerStepMax: 128,
   cancelledPerStepMax: 32,
   countedPerStepMax: 65_536,
-  /** This much of a definition, or this many unfinished runs, count as another job. */
+  /** This much of a definition, or this many unfinished runs or dependencies, count as another job. */
   stepBytesPerJob: 8_192,
   stepRunsPerJob: 4,
   /** The maximum size of a step's encoded job list. Consecutive jobs are encoded as a single item. */

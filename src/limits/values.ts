@@ -9,8 +9,6 @@ export const valueLimits = {
   largeValuesMaxBytes: 4 * MIB,
   /** Only reading an upstream result shows its size. After this much of large ones, the rest are omitted unread. */
   upstreamReadMaxBytes: 16 * MIB,
-  /** A page of jobs ends early once the payloads of its hooks have this size. */
-  listedHooksMaxChars: 16 * MIB,
   /** About how many bytes of results one message has. */
   resultsMessageBytes: MIB,
   /** How many bytes of large results a session has on their way to the log, and how many may wait at the leader. */

@@ -20,7 +20,7 @@ import type { Principal } from "../../src/jobs/access/principals.ts";
 import type { DemandView } from "../../src/jobs/views/demand.ts";
 import { NodeRegistry } from "../../src/jobs/tables/nodes.ts";
 import { settingNames, Settings } from "../../src/jobs/tables/settings.ts";
-import { queuesIn } from "../../src/jobs/views/queues.ts";
+import { queueNames, queuesIn } from "../../src/jobs/views/queues.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import type { SpaceView } from "../../src/jobs/finished/space.ts";
 
@@ -254,7 +254,10 @@ export class FakeBackend implements Backend {
     }
     if (query.kind === "executions") return { kind: "executions", page: pageOf([...this.executions.values()], query) };
     if (query.kind === "nodes") return { kind: "nodes", nodes: this.nodes.map((node) => ({ ...node, halt: this.haltOf(node.nodeId) })) };
-    if (query.kind === "queues") return { kind: "queues", page: queuesIn(this, this.waits, query) };
+    if (query.kind === "queues") {
+      const names = [...new Set(queueNames(this, query))].filter((name) => name !== undefined);
+      return { kind: "queues", page: queuesIn(this, this.waits, query, names.sort()) };
+    }
     if (query.kind === "cluster") return { kind: "cluster", cluster: { ...fakeCluster, halt: this.settings.halt } };
     if (query.kind === "activity") return { kind: "activity", activity: this.activity };
     if (query.kind === "demand") return { kind: "demand", demand: this.demand };

@@ -100,9 +100,9 @@ test("a summary gets 4 MiB of large results and the small ones, and can read the
 });
 
 test("a page of large hooks ends early, and the next ones have the rest", async (t) => {
-  const { listedHooksMaxChars } = limits;
-  t.after(() => void Object.assign(limits, { listedHooksMaxChars }));
-  Object.assign(limits, { listedHooksMaxChars: 1 });
+  const { listedMaxChars } = limits;
+  t.after(() => void Object.assign(limits, { listedMaxChars }));
+  Object.assign(limits, { listedMaxChars: 1 });
   const down = defineJob("down", { retry: { attempts: 1 }, run: () => assert.fail("down"), onFailure: () => undefined });
   await using pawl = await testPawl({ jobs: [down], now });
   for (const key of ["a", "b", "c"]) await pawl.enqueue(down, undefined, { key });

@@ -16,7 +16,6 @@ import { ResultWriter, resultOutcome } from "../../src/jobs/items.ts";
 import type { State } from "../../src/jobs/state.ts";
 import { definitionOf } from "../../src/jobs/tables/definitionrows.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
-import { runStats } from "../../src/jobs/views/demand.ts";
 import { queuesIn } from "../../src/jobs/views/queues.ts";
 import { executionWaitsFor, jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import { planChange, type Plannable } from "../../src/planner/changes.ts";
@@ -224,8 +223,7 @@ export class Churn {
 
   private look(): void {
     const { state } = this;
-    queuesIn(state, this.leader.planner.waits(this.nowMs), { kind: "queues", limit: 100 });
-    runStats(state.classes, { tags: [] }, 1);
+    queuesIn(state, this.leader.planner.waits(this.nowMs), { kind: "queues", limit: 100 }, [...state.groups.queues.keys()]);
   }
 
   private async query(): Promise<void> {

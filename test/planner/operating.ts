@@ -19,9 +19,14 @@ export type OperateChange = Extract<Change, { kind: "operate" }>;
 
 /** A cluster whose leaders come and go. */
 export class Cluster {
-  readonly machine = new Machine({ jobsMax: 20_000, liveMax: 1_000 });
+  readonly machine: Machine;
   nowMs = 0;
-  runner = this.elected();
+  runner: OperationRunner;
+
+  constructor(machine = new Machine({ jobsMax: 20_000, liveMax: 1_000 })) {
+    this.machine = machine;
+    this.runner = this.elected();
+  }
 
   elected(low?: { readonly diskPace: DiskPace }): OperationRunner {
     const { state, cold } = this.machine;

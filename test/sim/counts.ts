@@ -63,7 +63,7 @@ export function tablesAreCounted(state: State, where: string): void {
 
 /** The census looks only at the jobs in `others`, so all the rest must be ordinary, and counted under their class. */
 function jobsArePartitioned(state: State, tables: TableCounts, where: string): void {
-  const { ordinary, others } = tables.partition();
+  const [ordinary, others] = [tables.tallies().flatMap((tally) => [...tally.ordinary.values()]), tables.others()];
   const [kept, scanned] = [new Figures(), new Figures()];
   const numbers = new Map(ordinary.map(({ shared }, at) => [shared, at]));
   for (const group of ordinary) {

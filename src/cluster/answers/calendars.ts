@@ -40,7 +40,7 @@ function stoppedJobsByCalendar(state: State): ReadonlyMap<string, readonly numbe
   for (const job of state.calendars.stopped) {
     if (!state.jobs.pool.has(job) || !isStopped(state, job)) continue;
     const name = calendarIn(state.schedules.value(state.jobs.schedule[job] as number))?.name ?? "";
-    found.set(name, [...(found.get(name) ?? []), job]);
+    found.getOrInsert(name, []).push(job);
   }
   return found;
 }

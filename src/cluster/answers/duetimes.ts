@@ -24,7 +24,6 @@ import { isSkipNote } from "../../jobs/schedules/one-run.ts";
 
 const COMPLETED = endings.indexOf("completed");
 const SKIPPED = endings.indexOf("skipped");
-const PER_STEP = 64;
 
 export async function dueTimes(
   state: State,
@@ -120,19 +119,17 @@ async function refuseGap(schedule: DueTimes, slices: Slices, fromMs: number, toM
   let [doubts, safeFromMs] = [0, 0];
   let atMs = schedule.nextAfter(fromMs - 1);
   await slices.whole(() => {
-    for (let steps = 0; steps < PER_STEP; steps++) {
-      if (atMs === undefined || atMs > lostUntilMs || (doubts === 0 && atMs > toMs)) return true;
-      while ((spans.at(-1)?.[1] ?? Infinity) < atMs) spans.pop();
-      const [firstMs, lastMs] = spans.at(-1) ?? [Infinity, Infinity];
-      if (firstMs <= atMs || ran.has(atMs)) {
-        atMs = schedule.nextAfter(firstMs <= atMs ? lastMs : atMs);
-        continue;
-      }
-      // Beyond the limit, skip to the next span, so that the search ends soon.
-      const doubtfulMs: number = ++doubts > limits.backfillCountMax ? Math.min(firstMs - 1, lostUntilMs) : atMs;
-      atMs = schedule.nextAfter(doubtfulMs);
-      safeFromMs = atMs ?? doubtfulMs + 1;
+    if (atMs === undefined || atMs > lostUntilMs || (doubts === 0 && atMs > toMs)) return true;
+    while ((spans.at(-1)?.[1] ?? Infinity) < atMs) spans.pop();
+    const [firstMs, lastMs] = spans.at(-1) ?? [Infinity, Infinity];
+    if (firstMs <= atMs || ran.has(atMs)) {
+      atMs = schedule.nextAfter(firstMs <= atMs ? lastMs : atMs);
+      return false;
     }
+    // Beyond the limit, skip to the next span, so that the search ends soon.
+    const doubtfulMs: number = ++doubts > limits.backfillCountMax ? Math.min(firstMs - 1, lostUntilMs) : atMs;
+    atMs = schedule.nextAfter(doubtfulMs);
+    safeFromMs = atMs ?? doubtfulMs + 1;
     return false;
   });
   if (doubts > 0) throw refusal("some of these times may have run, but their history was lost or wasn't in the backup", safeFromMs);
@@ -150,14 +147,12 @@ async function missingTimes(
   let count = 0;
   let atMs = schedule.nextAfter(fromMs - 1);
   await slices.whole(() => {
-    for (let steps = 0; steps < PER_STEP; steps++) {
-      if (atMs === undefined || atMs > toMs || count > limits.backfillCountMax) return true;
-      if (!ran.has(atMs)) {
-        count++;
-        if (times.length < limits.backfillTimesMax) times.push(atMs);
-      }
-      atMs = schedule.nextAfter(atMs);
+    if (atMs === undefined || atMs > toMs || count > limits.backfillCountMax) return true;
+    if (!ran.has(atMs)) {
+      count++;
+      if (times.length < limits.backfillTimesMax) times.push(atMs);
     }
+    atMs = schedule.nextAfter(atMs);
     return false;
   });
   return { times, count: Math.min(count, limits.backfillCountMax), isMore: count > limits.backfillCountMax };

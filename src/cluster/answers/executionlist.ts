@@ -113,11 +113,12 @@ export class ExecutionList {
     let slot = seen + 1;
     await read.run(() => {
       const { state: states, job } = live;
-      const end = Math.min(slot + STEP_ROWS, live.rows.rowCount());
+      let end = Math.min(slot + STEP_ROWS, live.rows.rowCount());
       for (; slot < end; slot++) {
         if (((wanted >>> (states[slot] as number)) & 1) === 0) continue;
         if (namespaces?.includes(this.state.spaceOf(job[slot] as number).name) === false) continue;
         if (this.liveFits(slot, filter, session)) break;
+        if (this.readsType(slot, filter)) end = slot + 1;
       }
       const view = slot < end ? this.showLive(slot++) : undefined;
       const fits = view && containsError(search, view.jobType, noteOf(view)) ? others : matches;
@@ -237,6 +238,7 @@ export class ExecutionList {
           const fits = ((wanted >>> (live.state[slot] as number)) & 1) !== 0 && this.liveFits(slot, filter, session);
           if (fits) items.push(showLive(this.state, slot, jobId));
           if (fits) return items.length >= limit;
+          if (this.readsType(slot, filter)) return false;
         }
         if (links === STEP_LINKS) return false;
       }
@@ -252,6 +254,12 @@ export class ExecutionList {
   private sessionOf({ ranOn, nodeId = ranOn }: ExecutionFilter): number {
     if (ranOn !== undefined && ranOn !== nodeId) return -1;
     return nodeId === undefined ? 0 : this.state.nodes.find(nodeId)?.session || -1;
+  }
+
+  /** A run of an earlier revision has its type in that definition. */
+  private readsType(slot: number, { jobType }: ExecutionFilter): boolean {
+    const { jobs, live } = this.state;
+    return jobType !== undefined && live.version[slot] !== jobs.revision[live.job[slot] as number];
   }
 
   private liveFits(slot: number, { jobType, fromMs = 0, toMs = Number.POSITIVE_INFINITY }: ExecutionFilter, session: number): boolean {

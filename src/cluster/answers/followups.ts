@@ -25,7 +25,7 @@ import { limits } from "../../limits.ts";
 import type { Caller, Read, Slices } from "./slices.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
 import { findSpec } from "./namespaces/visibility.ts";
-import { specMatcher } from "./search/jobmatch.ts";
+import { searchedSpec, specMatcher } from "./search/jobmatch.ts";
 import type { ReadAhead } from "./search/read-ahead.ts";
 import { Shortlist } from "./search/shortlist.ts";
 import { byTime, timePositionIn, timePositionText, type Position } from "./search/time-order.ts";
@@ -174,8 +174,9 @@ export class FollowUps {
     const places = placesOf(filter);
     await kept.letters.catchUp(read);
     await kept.tables.catchUp(read);
-    const tallies = kept.tables.tallies().filter(({ place }) => isAt(place, { ...places, jobType: undefined }));
-    const paused = tallies.reduce((sum, { pausedLetters }) => sum + pausedLetters, 0);
+    const anyType = { ...places, jobType: undefined };
+    let paused = 0;
+    await kept.tables.visit(({ place, pausedLetters }) => void (paused += isAt(place, anyType) ? pausedLetters : 0), read);
     if (places.isChild === true && this.placesIn(places).length === 0) return { failures: [], matching: 0, paused: 0 };
     // A job's type may have changed since it failed.
     if (paused > 0 && (places.jobType !== undefined || places.isChild === true)) return this.scan(read, filter, isByType);
@@ -232,7 +233,7 @@ export class FollowUps {
       const isPaused = this.state.jobs.has(findJob(this.state, jobId), jobFlags.paused);
       if (isPaused !== (filter.isPaused ?? isPaused)) return undefined;
       if ((label ?? search) === undefined) return { jobId, row, place, isPaused };
-      const spec = findSpec(this.state, jobId);
+      const spec = searchedSpec(this.state, jobId, filter);
       return spec !== undefined && matches(jobId, spec, letterText(row)) ? { jobId, row, place, isPaused } : undefined;
     };
   }

@@ -3,12 +3,16 @@
 import type { State } from "../../jobs/state.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import type { HoldsAnswer, HoldsQuery } from "../../jobs/views/holds.ts";
+import type { Read } from "./slices.ts";
 
-export function listHolds(state: State, { limit, namespaces }: HoldsQuery): HoldsAnswer {
+export async function listHolds(state: State, read: Read, { limit, namespaces }: HoldsQuery): Promise<HoldsAnswer> {
   const jobIds: string[] = [];
-  for (const job of state.holds.jobs.keys()) {
-    if (jobIds.length === limit) break;
+  const left = state.holds.jobs.keys();
+  await read.runToEnd(() => {
+    const job = left.next().value;
+    if (job === undefined || jobIds.length === limit) return true;
     if (namespaces?.includes(state.spaceOf(job).name) ?? true) jobIds.push(definitionOf(state, job).jobId);
-  }
+    return false;
+  });
   return { kind: "holds", jobIds };
 }

@@ -2,7 +2,7 @@
 // left out of the graph.
 
 import { findJob } from "../../jobs/apply/applychanges.ts";
-import { decodeDefinition, specOf } from "../../jobs/definition.ts";
+import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import { endings } from "../../jobs/history.ts";
 import { countingEnds, type CountingEnd } from "../../definition/spec.ts";
 import type { State } from "../../jobs/state.ts";
@@ -20,7 +20,7 @@ type Edge = GraphView["edges"][number];
 
 export async function jobGraph(state: State, read: Read, jobId: string, wallMs: number): Promise<GraphView | undefined> {
   const graph = new JobGraph(state, jobId);
-  while (!(await read.run(() => graph.step(wallMs))));
+  await read.each(graph.steps(wallMs), () => undefined, 1);
   return graph.view;
 }
 
@@ -60,33 +60,39 @@ class JobGraph {
     this.seen = new Set(this.waiting);
   }
 
-  /** Visits one job. Returns true when none are left. */
-  step(wallMs: number): boolean {
-    const jobId = this.waiting.shift();
-    if (jobId === undefined) return true;
-    const node = nodeOf(this.state, jobId, wallMs);
-    if (node === undefined) return false;
-    this.nodes.set(jobId, node);
-    this.lookBefore(jobId);
-    this.lookAfter(jobId);
-    return false;
+  /** Yields after each read of a definition. */
+  *steps(wallMs: number): Generator<void, void> {
+    for (const jobId of this.waiting) {
+      const isFull = this.edges.size >= limits.graphEdgesMax;
+      const node = isFull ? undefined : nodeOf(this.state, jobId, wallMs);
+      if (isFull) this.left++;
+      if (node !== undefined) {
+        this.nodes.set(jobId, node);
+        this.lookBefore(jobId);
+        yield* this.lookAfter(jobId);
+      }
+      yield;
+    }
   }
 
   private lookBefore(jobId: string): void {
     const { state } = this;
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
-    const spec = specOf(ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition));
+    const spec = settingsOf(ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition));
     for (const { jobId: from, on, isMet } of upstreamsOf(state, job, spec) ?? []) this.add({ from, to: jobId, on, isMet }, from);
   }
 
-  private lookAfter(jobId: string): void {
+  private *lookAfter(jobId: string): Generator<void, void> {
     const { state } = this;
     const job = findJob(state, jobId);
     const followers = state.links.followersOf(job);
     const shown = followers.first(limits.graphNodesMax);
     this.left += followers.length - shown.length;
+    const generation = state.jobs.generation[job];
     for (const each of shown) {
+      yield;
+      if (state.jobs.generation[job] !== generation) return;
       const edge = state.links.edgesOf(each).find(({ upstream }) => upstream === job);
       if (edge === undefined) continue;
       const to = definitionOf(state, each).jobId;

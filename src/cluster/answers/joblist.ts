@@ -105,15 +105,15 @@ export class JobList {
   async page(read: Read, filter: JobFilter, limit: number, cursor: string | undefined): Promise<Page<JobView>> {
     if (filter.jobIds !== undefined) return this.named(read, filter.jobIds, filter, limit, cursor);
     const items: JobView[] = [];
-    let hookChars = 0;
+    let weight = 0;
     const add = (view: JobView): void => {
       items.push(view);
-      hookChars += hookCharsOf(view);
+      weight += weightOf(view);
     };
     const next = await this.walk(read, filter, cursor, {
       active: (job) => add(this.show(job)),
       ended: add,
-      room: () => (hookChars < limits.listedHooksMaxChars ? limit - items.length : 0),
+      room: () => (weight < limits.listedMaxChars ? limit - items.length : 0),
     });
     return next === undefined ? { items } : { items, cursor: next };
   }
@@ -192,12 +192,12 @@ export class JobList {
     let at = Number(cursorOf(cursor, "i", "i")[1] ?? 0);
     const items: JobView[] = [];
     const scan = new JobScan(this.state, filter);
-    let hookChars = 0;
+    let weight = 0;
     await read.run(() => {
       const view = at < jobIds.length ? this.oneThatFits(jobIds[at++] as string, scan, filter) : undefined;
       if (view !== undefined) items.push(view);
-      hookChars += view === undefined ? 0 : hookCharsOf(view);
-      return items.length >= limit || at >= jobIds.length || hookChars >= limits.listedHooksMaxChars;
+      weight += view === undefined ? 0 : weightOf(view);
+      return items.length >= limit || at >= jobIds.length || weight >= limits.listedMaxChars;
     });
     return at < jobIds.length ? { items, cursor: `i:${at}` } : { items };
   }
@@ -405,7 +405,14 @@ function withoutPast(view: JobView): JobView {
   return view.past === undefined ? view : { ...view, past: undefined, storedSpec: undefined };
 }
 
-/** A hook's payload has its run's values, which can be megabytes. */
-export function hookCharsOf({ jobId, spec }: JobView): number {
-  return jobId.includes("~") ? JSON.stringify(spec.payload ?? null).length : 0;
+/** What it costs to send the job to the main thread, in characters. A payload can have 100,000 values, and a hook's can be megabytes. */
+export function weightOf({ spec }: JobView): number {
+  return weightOfValue(spec.payload) + weightOfValue(spec.schedule);
+}
+
+function weightOfValue(value: unknown): number {
+  let weight: number = limits.listedValueChars;
+  if (typeof value === "string") return weight + value.length;
+  if (typeof value === "object" && value !== null) for (const part of Object.values(value)) weight += weightOfValue(part);
+  return weight;
 }

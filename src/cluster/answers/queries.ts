@@ -42,7 +42,7 @@ import { ActivityRing, PastActivity } from "./stats/activity.ts";
 import { FollowUps } from "./followups.ts";
 import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecast/forecastcache.ts";
-import { JobList } from "./joblist.ts";
+import { JobList, weightOf } from "./joblist.ts";
 import { RunIndex } from "./search/run-index.ts";
 import { SortedJobs } from "./search/sortedjobs.ts";
 import { SortedRuns } from "./search/sorted-runs.ts";
@@ -53,7 +53,7 @@ import { CompletedCounts, JobTypeCounts } from "./stats/job-types.ts";
 import { Owners } from "./owners.ts";
 import { RecentRuns } from "./recentruns.ts";
 import { operationViews } from "./operationviews.ts";
-import { narrowed, noJob, rightsOf, SpaceCounts, withCursorMarked, within } from "./namespaces/visibility.ts";
+import { namespacesIn, narrowed, noJob, rightsOf, SpaceCounts, withCursorMarked, within } from "./namespaces/visibility.ts";
 import { Slices } from "./slices.ts";
 import type { Caller, Read } from "./slices.ts";
 import type { ColdPages, HistoryReader } from "./stores.ts";
@@ -83,6 +83,11 @@ type JobQuery = Extract<Query, { kind: "job" }>;
 export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" | "space" }>;
 
 const EVENTS_PER_STEP = 8;
+
+function hasLargePayload(answer: Answer): boolean {
+  const jobs = answer.kind === "jobs" ? answer.page.items : answer.kind === "job" && answer.job ? [answer.job] : [];
+  return jobs.some((job) => weightOf(job) > limits.listedMaxChars / 16);
+}
 
 export class Queries {
   private readonly state: State;
@@ -123,7 +128,7 @@ export class Queries {
     this.pastActivity = new PastActivity({ state, history, owners: this.owners, slices: this.slices, ring: this.activity });
     state.events.onMinute = (nowMs) => this.activity.turn(nowMs);
     this.forecasts = new Forecasts(state, this.slices, system, (job) => this.owners.now(job));
-    this.demands = new Demands(state, this.forecasts, system);
+    this.demands = new Demands(state, this.forecasts, this.slices, system);
     const [tables, letters] = [new TableCounts(state, this.slices, system), new DeadLetterCounts(state, cold)];
     const kept = { tables, letters, completed: new CompletedCounts(state, history, this.owners) };
     this.tables = tables;
@@ -143,7 +148,11 @@ export class Queries {
   async answer(query: StateQuery, caller?: Caller): Promise<Answer> {
     const whole = await this.whole(this.withTime(within(this.state, query)), caller);
     const detailed = "withDetails" in query ? await this.detailed(whole, query, caller) : whole;
-    return withCursorMarked(this.state, query, narrowed(this.state, query, detailed));
+    const read = this.slices.begin(Number.POSITIVE_INFINITY, caller);
+    const namespaces = await namespacesIn(this.state, read, query, detailed);
+    // Sending a large payload takes as long as parsing it, so it waits if this turn's share is used up.
+    if (hasLargePayload(detailed)) await read.run(() => true);
+    return withCursorMarked(this.state, query, narrowed(this.state, query, detailed, namespaces));
   }
 
   private async detailed(answer: Answer, query: Query, caller?: Caller): Promise<Answer> {
@@ -192,7 +201,7 @@ export class Queries {
       case "erasure_plans":
         return { kind: "erasure_plans", ...(await planErasures({ ...this.lists(), read }, query.jobIds, query.scope)) };
       case "holds":
-        return listHolds(this.state, query);
+        return listHolds(this.state, read, query);
       case "ended_tokens":
         return endedTokens(this.state, query.tokens);
       case "nodes":

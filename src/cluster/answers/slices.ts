@@ -13,6 +13,8 @@ import type { System } from "../../system.ts";
 /** Does a little, some tens of microseconds; true when nothing is left to do. */
 export type Step = () => boolean;
 
+const ITEMS_PER_STEP = 128;
+
 export type Caller = { readonly hasLeft: boolean };
 
 type Task = {
@@ -119,6 +121,20 @@ export class Read {
   /** Goes on when its share is used up, for work that is of no use in part. */
   async runToEnd(step: Step): Promise<void> {
     while (!(await this.run(step)));
+  }
+
+  /** Visits all the items, a few in each step. A visit may take some microseconds. The first few wait for no other read. */
+  async each<Item>(items: Iterable<Item>, visit: (item: Item) => unknown, perStep = ITEMS_PER_STEP): Promise<void> {
+    const left = items[Symbol.iterator]();
+    const step = (): boolean => {
+      for (let count = 0; count < perStep; count++) {
+        const next = left.next();
+        if (next.done === true) return true;
+        visit(next.value);
+      }
+      return false;
+    };
+    if (!step()) await this.runToEnd(step);
   }
 }
 

@@ -54,7 +54,8 @@ function shareOfDeletion(state: State, job: number, withDependents: boolean): nu
   for (const each of reached) {
     const copies = everyNode.isParent(each) ? everyNode.countOf(each) : 0;
     const runs = Math.floor((jobs.liveCount[each] as number) / limits.stepRunsPerJob);
-    share += (1 + copies + runs) * shareOfDefinition(bytesOf(state, each));
+    const edges = Math.floor(links.edgesOf(each).length / limits.stepRunsPerJob);
+    share += (1 + copies + runs) * shareOfDefinition(bytesOf(state, each)) + edges * shareOfDefinition(0);
     if (share >= 1) break;
     if (withDependents) for (const follower of links.followersOf(each).first(limits.cancelledPerStepMax)) reached.add(follower);
   }

@@ -65,11 +65,11 @@ export class CompletedRuns {
   }
 
   /** Of the current minute, or a stored one, by `placeKey`. */
-  countsIn(minute: number): ReadonlyMap<string, Counter> {
+  countsIn(minute: number): Iterable<[key: string, counter: Counter]> {
     return minute === this.minute ? this.counters : decodeCounts(this.cold.get(coldKeys.completions(minute)) as Uint8Array);
   }
 
-  private take(counts: ReadonlyMap<string, Counter>): void {
+  private take(counts: Iterable<[string, Counter]>): void {
     this.counters = new Map(counts);
     this.byClass = new WeakMap();
   }
@@ -105,12 +105,10 @@ export class CompletedRuns {
   }
 }
 
-function decodeCounts(value: Uint8Array): Map<string, Counter> {
-  const counts = new Map<string, Counter>();
+function* decodeCounts(value: Uint8Array): Generator<[string, Counter], void> {
   for (const input = new ByteReader(value); input.left > 0;) {
     const [key, count, durations] = [input.string(), input.u32(), new Map<number, number>()];
     for (let left = count >= TIMED ? input.u16() : 0; left > 0; left--) durations.set(input.u16(), input.u32());
-    counts.set(key, { count: count % TIMED, durations });
+    yield [key, { count: count % TIMED, durations }];
   }
-  return counts;
 }

@@ -61,6 +61,11 @@ export class Interned<T> {
     return Uint8Array.from(this.values, (value) => (value !== undefined && fits(value) ? 1 : 0));
   }
 
+  /** Values may come and go meanwhile. */
+  *all(): Generator<T, void> {
+    for (const value of this.values) if (value !== undefined) yield value;
+  }
+
   text(ref: number): string {
     return this.texts[ref] ?? "";
   }

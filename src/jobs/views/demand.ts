@@ -1,8 +1,7 @@
 // Estimates how many worker slots are needed for a given set of tags.
 
 import type { ClassSpec } from "../../definition/spec.ts";
-import type { ShardClass } from "../tables/classes.ts";
-import type { Interned } from "../tables/interned.ts";
+import type { ClassRunStats, ShardClass } from "../tables/classes.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import { BACKUP_TYPE } from "../../definition/backup-job.ts";
 import { splitAbilityType } from "../../base/abilities.ts";
@@ -34,7 +33,8 @@ export type DemandView = {
 export function matchesDemand({ tags, mode, jobType }: Omit<WorkerNeed, "count">, wanted: Wanted): boolean {
   if (jobType === BACKUP_TYPE) return false;
   // A hook needs the workers of its job's type.
-  if (wanted.types?.some((type) => type === jobType || type === splitAbilityType(jobType)?.jobType) === false) return false;
+  const { types } = wanted;
+  if (types !== undefined && !types.includes(jobType) && !types.includes(splitAbilityType(jobType)?.jobType ?? jobType)) return false;
   if (tags.length === 0 || wanted.tags.length === 0) return tags.length === wanted.tags.length;
   const has = (tag: string): boolean => wanted.tags.includes(tag);
   return mode === "all" ? tags.every(has) : tags.some(has);
@@ -44,17 +44,12 @@ export function needOf({ placement: { tags, mode }, jobType }: ClassSpec): Omit<
   return { tags, mode, jobType };
 }
 
-/** Counts running attempts and averages recent run times. Falls back to `fallbackMs` if no run has finished yet. */
-export function runStats(classes: Interned<ShardClass>, wanted: Wanted, fallbackMs: number): Pick<DemandView, "running" | "runTimeMs"> {
-  let [running, ended, ranMs] = [0, 0, 0];
-  classes.fitting(({ spec, runs }) => {
-    if (runs.running + runs.ended === 0 || !matchesDemand(needOf(spec), wanted)) return false;
-    running += runs.running;
-    ended += runs.ended;
-    ranMs += runs.ranMs;
-    return true;
-  });
-  return { running, runTimeMs: ended === 0 ? fallbackMs : Math.max(1, Math.round(ranMs / ended)) };
+/** Adds the class's running attempts and recent run times, if its jobs are wanted. */
+export function addRunStats(sum: ClassRunStats, { spec, runs }: ShardClass, wanted: Wanted): void {
+  if (runs.running + runs.ended === 0 || !matchesDemand(needOf(spec), wanted)) return;
+  sum.running += runs.running;
+  sum.ended += runs.ended;
+  sum.ranMs += runs.ranMs;
 }
 
 /** Finds the nodes that can run these jobs now. Returns the number of slots on members, and the number of workers. */

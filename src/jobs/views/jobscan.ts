@@ -83,6 +83,11 @@ export class JobScan {
     return isInTable || liveStatesOf.has(status) || mayBeHeld(status);
   }
 
+  /** How many times longer a row can take than usual: among many classes, each may have one that is in no cache. */
+  get slowness(): number {
+    return this.isOfClasses && this.state.classes.end > FEW_CLASSES ? 16 : 1;
+  }
+
   /** False when no row fits, whatever rows there are. */
   get mayFind(): boolean {
     if (!this.isOfTable) return false;

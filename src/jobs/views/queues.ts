@@ -7,27 +7,43 @@ import { DEFAULT_QUEUE } from "../../definition/spec.ts";
 import { QueueRow } from "../tables/groups.ts";
 import type { Page, Query, QueueView, QueueWaits, WaitReason, Waits } from "../views.ts";
 
+type QueuesQuery = Extract<Query, { kind: "queues" }>;
+
+function mayOwn(queue: string, namespaces: readonly string[] | undefined): boolean {
+  return namespaces?.includes(ownerOf(queue) ?? "") ?? true;
+}
+
 /**
- * Lists queues. If `visible` is given, only its queues are listed, and it supplies their counts of running executions. `waits` is undefined
- * if we don't know what is waiting. `used` are the queues of finished jobs that the caller may see.
+ * Yields the names of the queues that a query may list, some repeatedly, and undefined for each of the others. `visible` has those that the
+ * caller's namespaces use, and `used` those of the finished jobs that the caller may see.
  */
-export function queuesIn(
-  state: Pick<State, "groups">,
-  waits: Waits | undefined,
-  query: Extract<Query, { kind: "queues" }>,
+export function* queueNames(
+  { groups: { queues, owned } }: Pick<State, "groups">,
+  { name, cursor = "" }: QueuesQuery,
   visible?: ReadonlyMap<string, number>,
   namespaces?: readonly string[],
   used: readonly string[] = [],
+): Generator<string | undefined, void> {
+  const isWanted = (each: string): boolean => (name === undefined ? each > cursor : each === name);
+  for (const names of [visible?.keys() ?? [DEFAULT_QUEUE], used]) for (const each of names) yield isWanted(each) ? each : undefined;
+  for (const rows of [queues, owned]) for (const each of rows.keys()) yield isWanted(each) && mayOwn(each, namespaces) ? each : undefined;
+}
+
+/**
+ * Shows the first of `wanted`, which are in order. If `visible` is given, it supplies their counts of running executions. `waits` is
+ * undefined if we don't know what is waiting.
+ */
+export function queuesIn(
+  { groups: { queues, owned } }: Pick<State, "groups">,
+  waits: Waits | undefined,
+  { limit }: QueuesQuery,
+  wanted: readonly string[],
+  visible?: ReadonlyMap<string, number>,
+  namespaces?: readonly string[],
 ): Page<QueueView> {
-  const { name, limit, cursor = "" } = query;
-  const { queues, owned } = state.groups;
-  const isOwn = (queue: string): boolean => namespaces?.includes(ownerOf(queue) ?? "") ?? visible === undefined;
-  const all = [...queues.keys(), ...owned.keys()];
-  const known = [...new Set(visible === undefined ? [DEFAULT_QUEUE, ...all, ...used] : [...visible.keys(), ...all.filter(isOwn), ...used])];
-  const wanted = name === undefined ? known.filter((each) => each > cursor).sort() : known.filter((each) => each === name);
   const items = wanted.slice(0, limit).map((each): QueueView => {
     const view = show(queues.get(each) ?? new QueueRow(each), waits, visible && (visible.get(each) ?? 0));
-    const { settings, halt } = (isOwn(each) ? owned.get(each) : undefined) ?? {};
+    const { settings, halt } = (mayOwn(each, namespaces) ? owned.get(each) : undefined) ?? {};
     return (settings ?? halt) === undefined ? view : { ...view, own: { settings, halt } };
   });
   return wanted.length > limit ? { items, cursor: wanted[limit - 1] } : { items };

@@ -9,6 +9,7 @@ import type { Rights } from "../access.ts";
 import type { Definition } from "../definition.ts";
 import type { DeadLetterRow } from "../dead-letters/table.ts";
 import type { JobFilter } from "../views.ts";
+import { hasLineWithTerms } from "./term-matcher.ts";
 
 /** A job's searchable text, both as written and after `foldText`. Each field has its own line, so no match spans two fields. */
 export type SearchedTexts = {
@@ -31,6 +32,10 @@ const HAS_MORE_THAN_ID = new RegExp(`"(?:description|owner|labels|${PAYLOAD_KEYS
 const NOT_ASCII = /[\u0080-\uffff]/;
 /** Combining accents, except U+0338, which is the stroke in "≠". */
 const ACCENTS = /[\u0300-\u0337\u0339-\u036f]/g;
+/** Normalizing sorts a run of marks in quadratic time. A grapheme joiner ends the run, and is then dropped with the accents. */
+const MANY_MARKS = /\p{M}{32}/gu;
+/** Up to this product of a text's length and its search's terms, a pass for each term is quick at worst. */
+const PASSES_MAX_CHARS = 262_144;
 const TERM = /(?<!\S)"([^"]+)"(?!\S)|\S+/g;
 
 /** Greek sigma has two lowercase forms, depending on its position, so map both to one. */
@@ -42,7 +47,7 @@ function foldCase(text: string): string {
 /** Drops case and accents: "İzmir" is "izmir", "Straße" is "strasse", and both ways to encode "é" are "e". */
 function foldText(text: string): string {
   if (!NOT_ASCII.test(text)) return text.toLowerCase();
-  return foldCase(text.normalize("NFD").replace(ACCENTS, "")).replaceAll("ı", "i").replaceAll("ß", "ss");
+  return foldCase(text.replace(MANY_MARKS, "$&\u034f").normalize("NFD").replace(ACCENTS, "")).replaceAll("ı", "i").replaceAll("ß", "ss");
 }
 
 export function searchOf({ search = "", byWords = false, isWide = false }: Pick<JobFilter, "search" | "byWords" | "isWide">): Search {
@@ -78,6 +83,11 @@ export function searchedTexts(
   if (labels !== undefined) for (const [key, value] of Object.entries(labels)) open += `\n${key}=${value}`;
   const writtenPayload = payloadText(payload);
   return { open: foldText(open), payload: foldText(writtenPayload), writtenOpen: open, writtenPayload, namespace, shown };
+}
+
+/** About how much text a search of the job goes through. */
+export function searchedChars(jobId: string, { description, labels, payload }: JobSpec): number {
+  return Object.entries(labels).flat().join().length + jobId.length + description.length + payloadText(payload).length;
 }
 
 function shownText(jobId: string, jobType: string, namespace = "default", error?: string): string {
@@ -133,6 +143,7 @@ export function containsText(texts: SearchedTexts, { terms, byWords, isWide }: S
 }
 
 function hasTerms(lines: string, terms: readonly string[]): boolean {
+  if (terms.length > 1 && lines.length * terms.length > PASSES_MAX_CHARS) return hasLineWithTerms(lines, terms);
   for (const term of terms) if (!lines.includes(term)) return false;
   return terms.length === 1 || lines.split("\n").some((line) => terms.every((term) => line.includes(term)));
 }

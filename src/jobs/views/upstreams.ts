@@ -17,15 +17,16 @@ import type { ExecutionViewStatus, WaitingFor } from "../views.ts";
 import type { AwaitedRunView, UpstreamView } from "./chainviews.ts";
 
 /** Lists the jobs that this job depends on, with the status of each. Pass 0 as `job` if this job has ended. */
-export function upstreamsOf(state: State, job: number, { schedule }: JobSpec): UpstreamView[] | undefined {
+export function upstreamsOf(state: State, job: number, { schedule }: Pick<JobSpec, "schedule">): UpstreamView[] | undefined {
   if (schedule.kind !== "after") return undefined;
   const edges = state.links.edgesOf(job);
   const isUnmet = unmetIn(state, job);
   return schedule.upstreams.map(({ jobId, on }, at) => {
-    const upstream = findJob(state, jobId);
+    const edge = edges[at];
+    // Finding a job by its id reads its definition, and there can be a thousand large ones.
+    const upstream = edge?.upstream && !state.jobs.has(edge.upstream, jobFlags.deleted) ? edge.upstream : findJob(state, jobId);
     const status = lastStatusOf(state, upstream, jobId);
     const isDone = upstream === 0 || (state.jobs.liveCount[upstream] === 0 && isOver(state, upstream));
-    const edge = edges[at];
     const isMet = edge === undefined || !isUnmet(edge);
     const isPaused = !isMet && state.jobs.has(upstream, jobFlags.paused) && state.spaceOf(upstream) === state.spaceOf(job);
     return { jobId, on, isMet, isOver: isDone, ...(status && { status }), ...(isPaused && { isPaused }) };

@@ -25,15 +25,16 @@ const STEP_ROWS = 256;
  * In one step, the forecast may compute this many cron times, begin this many cron expressions, and update this many minutes for interval
  * jobs.
  */
-const STEP_TIMES = 8;
-const STEP_CRONS = 2;
+const STEP_TIMES = 4;
+const STEP_CRONS = 1;
 const STEP_MINUTES = 256;
 const STEP_GROUPS = 128;
 /** A step follows up to `STEP_EDGES` dependency edges per job. A dependent job counts as `FOLLOWER_ROWS` extra rows of work. */
 const STEP_EDGES = 16;
 const FOLLOWER_ROWS = 8;
-const STEP_SERIES_TIMES = 2_048;
-const STEP_OWN_TIMES = 256;
+/** How many times of one series, and of another job with its own times, are computed. Each takes a step, because a search can be slow. */
+const SERIES_TIMES_MAX = 2_048;
+const OWN_TIMES_MAX = 256;
 const LARGEST = 256;
 
 /** Jobs that share a cron expression. `job` is one of them. `followers` counts their downstream jobs, and is part of `count`. */
@@ -63,8 +64,7 @@ export class ForecastBuilder {
   private readonly state: State;
   private readonly spaces: ReadonlySet<Space> | undefined;
   private readonly queue: string | undefined;
-  /** Indexed by job class: 1 if the forecast includes the jobs of that class. */
-  private readonly classes: Uint8Array | undefined;
+  private readonly wanted: Wanted | undefined;
   private readonly fromMs: number;
   private readonly perMinute: Float64Array;
   /** The run rates of jobs that run more than once a minute. Each job's rate is added to the minute of its next run. */
@@ -97,6 +97,8 @@ export class ForecastBuilder {
   private played = 0;
   private readonly book: ScheduleBook;
   private ownTimes = 0;
+  /** The jobs with their own times that the last rows had. */
+  private readonly walks: Generator<void, void>[] = [];
   private isCut = false;
   private stage: "rows" | "intervals" | "sizes" | "crons" = "rows";
 
@@ -106,7 +108,7 @@ export class ForecastBuilder {
     this.book = new ScheduleBook(state);
     this.spaces = spaces;
     this.queue = queue;
-    this.classes = wanted && state.classes.fitting(({ spec }) => matchesDemand(needOf(spec), wanted));
+    this.wanted = wanted;
     this.fromMs = Math.floor(fromMs / MINUTE_MS) * MINUTE_MS;
     this.perMinute = new Float64Array(minutes);
     this.steady = new Float64Array(minutes);
@@ -121,7 +123,10 @@ export class ForecastBuilder {
 
   /** Does the next piece of work, which takes tens of microseconds. Returns true once the forecast is complete. */
   step(): boolean {
-    if (this.stage === "rows") this.count();
+    const [walk] = this.walks;
+    if (walk !== undefined) {
+      if (walk.next().done === true) this.walks.shift();
+    } else if (this.stage === "rows") this.count();
     else if (this.stage === "intervals") this.playIntervals();
     else if (this.stage === "sizes") this.bySize();
     else return this.playCrons();
@@ -136,24 +141,23 @@ export class ForecastBuilder {
 
   /** Groups the next batch of rows by schedule (F1). */
   private count(): void {
-    const { spaces, queue, classes, heads } = this;
+    const { spaces, queue, wanted, heads } = this;
     const { jobs } = this.state;
     const { flags, dueAtMs } = jobs;
     let end = Math.min(this.job + STEP_ROWS, jobs.rows.rowCount());
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
     let { job } = this;
-    for (; job < end; job++) {
+    for (; job < end && this.walks.length === 0; job++) {
       const dueMs = dueAtMs[job] as number;
       const has = (flags[job] as number) & (jobFlags.used | jobFlags.paused | jobFlags.deleted | jobFlags.follows);
       const follows = has === (jobFlags.used | jobFlags.follows);
       if (!follows && (has !== jobFlags.used || dueMs === 0 || dueMs >= untilMs)) continue;
       if (spaces !== undefined && !spaces.has(this.state.spaceOf(job))) continue;
-      if (classes !== undefined && classes[jobs.class[job] as number] !== 1) continue;
+      if (wanted !== undefined && !matchesDemand(needOf(this.state.classOf(job).spec), wanted)) continue;
       if (queue !== undefined && this.state.classOf(job).queue.name !== queue) continue;
       const head = follows && heads !== undefined ? heads.of(job, STEP_EDGES) : 0;
       if (head === undefined) break;
       if (follows) end -= FOLLOWER_ROWS;
-      if (this.hasOwnTimes(head || job) && this.ownTimes < limits.forecastSeriesTimesMax) end -= limits.rowsPerSeries;
       if (dueMs !== 0 && dueMs < untilMs) this.due(job, job);
       const isVisible = head !== 0 && jobs.pool.has(head) && spaces?.has(this.state.spaceOf(head)) !== false;
       if (isVisible && dueAtMs[head] !== 0 && (dueAtMs[head] as number) < untilMs) this.due(job, head);
@@ -164,11 +168,25 @@ export class ForecastBuilder {
 
   /** Counts a run of `job` each time `head` is due. For a job without upstream jobs, `head` is the job itself. */
   private due(job: number, head: number): void {
+    const { state } = this;
+    if (!this.hasOwnTimes(head)) return this.dueWithSchedule(job, head);
+    if (this.ownTimes < limits.forecastSeriesTimesMax)
+      return void this.walks.push(this.addOwnTimes(job, head, state.jobs.generation[head] as number));
+    // Past the limit, only the first run of a series counts.
+    this.isCut = true;
+    if (isSeriesJob(state, head)) this.add(this.minuteOf(state.jobs.dueAtMs[head] as number), 1);
+    else this.dueWithSchedule(job, head);
+  }
+
+  private minuteOf(atMs: number): number {
+    return Math.max(0, Math.floor((atMs - this.fromMs) / MINUTE_MS));
+  }
+
+  private dueWithSchedule(job: number, head: number): void {
     const { jobs, schedules } = this.state;
     const dueMs = jobs.dueAtMs[head] as number;
-    const minute = Math.max(0, Math.floor((dueMs - this.fromMs) / MINUTE_MS));
+    const minute = this.minuteOf(dueMs);
     const ref = jobs.schedule[head] as number;
-    if (this.hasOwnTimes(head) && this.addOwnTimes(job, head)) return;
     if (ref !== 0 && this.windows.simplyRepeats(head, schedules.value(ref))) return this.phase(ref, minute, job);
     if (ref === 0) this.add(minute, 1);
     else this.grouped(this.windows.numberOf(head), job, dueMs, head);
@@ -182,33 +200,34 @@ export class ForecastBuilder {
     return isSeriesJob(state, job) || state.skips.has(job) || state.jobs.has(job, jobFlags.counted);
   }
 
-  /** Past the limits, only the first runs of a series count. For any other job, this returns false, and it counts with its schedule. */
-  private addOwnTimes(job: number, head: number): boolean {
+  /** If it has too many, only the first runs of a series count, and any other job counts with its schedule. */
+  private *addOwnTimes(job: number, head: number, generation: number): Generator<void, void> {
     const { state, book } = this;
+    const { jobs } = state;
     const untilMs = this.fromMs + this.perMinute.length * MINUTE_MS;
+    const revision = jobs.revision[head] as number;
+    // Entries are applied between steps.
+    const isGone = (): boolean => !jobs.is(head, generation, revision) || !jobs.enabled(head);
+    if (isGone()) return;
     const isSeries = isSeriesJob(state, head);
-    const minuteOf = (atMs: number): number => Math.max(0, Math.floor((atMs - this.fromMs) / MINUTE_MS));
-    let dueMs = state.jobs.dueAtMs[head] as number;
-    if (this.ownTimes >= limits.forecastSeriesTimesMax) {
-      this.isCut = true;
-      if (isSeries) this.add(minuteOf(dueMs), 1);
-      return isSeries;
-    }
     const { made = 0, most = Infinity } = runCountOf(state, head) ?? {};
     const skipped = book.skipped(head);
     const minutes: number[] = [];
+    let dueMs = jobs.dueAtMs[head] as number;
     const hasMore = (): boolean => dueMs !== 0 && dueMs < untilMs && made + minutes.length < most;
-    for (let left = isSeries ? STEP_SERIES_TIMES : STEP_OWN_TIMES; left > 0 && hasMore(); left--, this.ownTimes++) {
-      if (!skipped.includes(dueMs)) minutes.push(minuteOf(dueMs));
+    for (let left = isSeries ? SERIES_TIMES_MAX : OWN_TIMES_MAX; left > 0 && hasMore(); left--, this.ownTimes++) {
+      yield;
+      if (isGone()) break;
+      if (!skipped.includes(dueMs)) minutes.push(this.minuteOf(dueMs));
       dueMs = book.next(head, dueMs);
     }
-    this.isCut ||= hasMore();
-    if (hasMore() && !isSeries) return false;
+    this.isCut ||= hasMore() && !isGone();
+    const nextMs = jobs.dueAtMs[head] as number;
+    if (hasMore() && !isSeries && !isGone() && nextMs !== 0 && nextMs < untilMs) return this.dueWithSchedule(job, head);
     for (const minute of minutes) {
       this.add(minute, 1);
       this.byMinute[minute] ||= job;
     }
-    return true;
   }
 
   private add(minute: number, count: number): void {

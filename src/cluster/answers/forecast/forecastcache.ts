@@ -144,7 +144,8 @@ export class Forecasts {
 
 const TOP_MINUTES = 5;
 const TOP_JOBS = 3;
-const STEP_GROUPS = 16;
+/** Each compiles a schedule, and searches it twice. */
+const STEP_GROUPS = 2;
 
 class BusyMinutes {
   private readonly state: State;

@@ -8,7 +8,7 @@ import type { JobSpec } from "../../../definition/spec.ts";
 import { everything, type Permission, type Rights } from "../../../jobs/access.ts";
 import { mayHear } from "../../../jobs/alerts/rights.ts";
 import { findJob } from "../../../jobs/apply/applychanges.ts";
-import { decodeDefinition, specOf, type Definition } from "../../../jobs/definition.ts";
+import { decodeDefinition, settingsOf, specOf, type Definition } from "../../../jobs/definition.ts";
 import type { CalendarView } from "../../../jobs/followups.ts";
 import type { State } from "../../../jobs/state.ts";
 import { definitionOf } from "../../../jobs/tables/definitionrows.ts";
@@ -19,6 +19,7 @@ import { searchBy } from "../../../jobs/views/searchtext.ts";
 import { wholeDefinition } from "../../../jobs/views/bodies.ts";
 import type { HistoryRow } from "../../../jobs/history.ts";
 import type { Owners } from "../owners.ts";
+import type { Read } from "../slices.ts";
 import type { TableCounts } from "../stats/table-counts.ts";
 
 // oxfmt-ignore
@@ -32,8 +33,27 @@ const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> 
   calendars: "jobs:read", holds: "jobs:read",
 };
 
+/** Undefined for a job that doesn't exist. */
+export type JobNamespaces = Map<string, string | undefined>;
+
+/** Looks up in short steps what `narrowed` needs of a long response. A page can name a thousand large jobs. */
+export async function namespacesIn(state: State, read: Read, { kind, reader = 0 }: Query, response: Answer): Promise<JobNamespaces> {
+  const [namespaces, permission]: [JobNamespaces, Permission | undefined] = [new Map(), requiredPermissions[kind]];
+  if (reader === 0 || permission === undefined || rightsOf(state, reader).where(permission) === undefined) return namespaces;
+  const jobIds = new Set(itemsOf(response).flatMap(({ jobId }) => jobId ?? []));
+  if (jobIds.size > 1) await read.each(jobIds, (jobId) => namespaces.set(jobId, namespaceOf(state, jobId)), 1);
+  return namespaces;
+}
+
+function itemsOf(response: Answer): readonly { readonly jobId?: string | undefined }[] {
+  if (response.kind === "jobs" || response.kind === "executions" || response.kind === "dead_letters") return response.page.items;
+  if (response.kind === "failures") return response.failures.flatMap(({ jobs }) => jobs.map((jobId) => ({ jobId })));
+  if (response.kind === "calendars") return response.calendars.flatMap(({ stopped }) => stopped);
+  return response.kind === "events" ? response.events : response.kind === "graph" ? (response.graph?.nodes ?? []) : [];
+}
+
 /** Filters a response down to what the caller may see. Throws "unauthorized" if the principal no longer exists. */
-export function narrowed(state: State, query: Query, response: Answer): Answer {
+export function narrowed(state: State, query: Query, response: Answer, namespaces: JobNamespaces): Answer {
   const { kind, reader = 0 } = query;
   const permission = requiredPermissions[kind];
   if (reader === 0 || permission === undefined) return response;
@@ -45,7 +65,7 @@ export function narrowed(state: State, query: Query, response: Answer): Answer {
   if (seesAll) return response;
   // Callers restricted to some namespaces only see their own operations.
   if (response.kind === "operations") return { ...response, operations: response.operations.filter(({ by }) => by.number === reader) };
-  const visibility = new VisibilityFilter(state, rights, permission);
+  const visibility = new VisibilityFilter(state, rights, permission, namespaces);
   const isOfRuns = query.kind === "executions" || query.kind === "execution_counts";
   const jobId = isOfRuns ? query.filter.jobId : query.kind === "due_times" ? query.jobId : undefined;
   if (jobId !== undefined && !visibility.sees(jobId)) throw noJob(jobId);
@@ -127,9 +147,10 @@ class VisibilityFilter {
   private readonly state: State;
   private readonly rights: Rights;
   private readonly permission: Permission;
-  private readonly known = new Map<string, boolean>();
+  private readonly namespaces: JobNamespaces;
 
-  constructor(state: State, rights: Rights, permission: Permission) {
+  constructor(state: State, rights: Rights, permission: Permission, namespaces: JobNamespaces) {
+    this.namespaces = namespaces;
     this.state = state;
     this.rights = rights;
     this.permission = permission;
@@ -204,18 +225,15 @@ class VisibilityFilter {
   }
 
   sees(jobId: string): boolean {
-    const known = this.known.get(jobId);
-    if (known !== undefined) return known;
-    const namespace = namespaceOf(this.state, jobId);
-    const sees = namespace !== undefined && this.rights.may(this.permission, namespace);
-    this.known.set(jobId, sees);
-    return sees;
+    const namespace = this.namespaces.getOrInsertComputed(jobId, () => namespaceOf(this.state, jobId));
+    return namespace !== undefined && this.rights.may(this.permission, namespace);
   }
 }
 
 /** Returns undefined if there is no such job, active or ended. */
 export function namespaceOf(state: State, jobId: string): string | undefined {
-  return findSpec(state, jobId)?.namespace;
+  const definition = findDefinition(state, jobId);
+  return definition && settingsOf(definition).namespace;
 }
 
 /** Of a finished job, it may be only the outline, unless it `isWhole`. */
@@ -284,13 +302,14 @@ export class SpaceCounts {
   async of(names: readonly string[]): Promise<NamespaceCount> {
     await this.tables.catchUp();
     const sum: NamespaceCount = { jobs: 0, running: 0, queued: 0, retrying: 0, sleeping: 0, failing: 0, queues: new Map() };
-    for (const tally of this.tables.tallies().filter(({ place }) => names.includes(place.namespace))) {
-      const { queue } = tally.place;
+    await this.tables.visit((tally) => {
+      const { namespace, queue } = tally.place;
+      if (!names.includes(namespace)) return;
       sum.jobs += tally.jobs;
       sum.failing += tally.failing;
       for (const kind of ["running", "queued", "retrying", "sleeping"] as const) sum[kind] += tally.count(kind);
       sum.queues.set(queue, (sum.queues.get(queue) ?? 0) + tally.count("running"));
-    }
+    });
     return sum;
   }
 }

@@ -82,9 +82,11 @@ function* detailsOf(sources: Sources, listed: JobView, awaited: AwaitedJob | und
   if (isEarlier || (isToCome && counted === undefined)) return otherRun(sources, job, asked);
   const run = live ?? endedRun(sources, job, outcome?.executionId);
   const nextDueAtMs = job.skipping === undefined ? job.nextDueAtMs : job.skipping.nextRunAtMs;
+  // The same object is sent to the main thread only once.
+  const { spec } = job.uid === listed.uid && job.revision === listed.revision && job.removal === listed.removal ? listed : job;
   const details = {
     status: (asked && live ? statusOf(live.status) : counted) ?? statusOf(job.status),
-    payload: rights.may("jobs:payload", namespace) ? (former ? specOf(former) : job.spec).payload : undefined,
+    payload: rights.may("jobs:payload", namespace) ? (former ? specOf(former) : spec).payload : undefined,
     isSuperseded: hasLostId || (live ? former !== undefined : isPayloadNewer(job, run)),
     createdAtMs: job.createdAtMs,
     dueAtMs: run?.scheduledAtMs ?? (job.spec.schedule.kind === "at" ? job.spec.schedule.atMs : nextDueAtMs),

@@ -64,11 +64,12 @@ async function count(counting: Counting, cursor: string | undefined): Promise<st
   const isFiltered = given.length > 0 || counting.byStatus !== undefined;
   if (!isKept || cursor !== undefined) return countByScan(counting, cursor, isFiltered);
   await tables.catchUp();
-  addKept(counting);
-  if (isFiltered && hasKeptFinished(counting)) return void (await addKeptFinished(counting));
-  if (isFiltered) return scanFinished(counting, jobs.finishedCursor(filter), state.clockMs);
-  counts.finished = state.endedJobs + state.jobs.pool.parkedCount;
-  return undefined;
+  if (!isFiltered) counts.finished = state.endedJobs + state.jobs.pool.parkedCount;
+  const isFinishedKept = isFiltered && hasKeptFinished(counting);
+  // Both begin between the same two entries.
+  const [finished, asOfMs] = [jobs.finishedCursor(filter), state.clockMs];
+  await Promise.all([addKept(counting), isFinishedKept && addKeptFinished(counting)]);
+  return isFiltered && !isFinishedKept ? scanFinished(counting, finished, asOfMs) : undefined;
 }
 
 /**
@@ -134,13 +135,14 @@ async function addDeparted(counting: Counting, passed: Uint8Array, after: number
   });
 }
 
-function addKept({ tables, filter, counts }: Counting): void {
-  for (const tally of tables.tallies().filter(({ place }) => isAt(place, filter))) {
+function addKept({ tables, filter, counts }: Counting): Promise<void> {
+  return tables.visit((tally) => {
+    if (!isAt(tally.place, filter)) return;
     counts.total += tally.jobs - tally.deleted;
     counts.paused += tally.paused;
     counts.failed += tally.failing - tally.unknown;
     counts.unknown += tally.unknown;
-  }
+  });
 }
 
 function addFinished({ counts, byStatus }: Counting, ended: { readonly status: string } | undefined): void {

@@ -1,10 +1,11 @@
 // Filters runs and dead letters by their job's current definition, with the same meaning as in a list of jobs.
 
 import type { JobSpec } from "../../../definition/spec.ts";
+import { settingsOf, specOf } from "../../../jobs/definition.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { ByJob } from "../../../jobs/views/filters.ts";
 import { containsText, searchedTexts, searchOf } from "../../../jobs/views/searchtext.ts";
-import { findSpec } from "../namespaces/visibility.ts";
+import { findDefinition } from "../namespaces/visibility.ts";
 import { hasTraits } from "./tablesearch.ts";
 
 export function specMatcher(filter: ByJob): (jobId: string, spec: JobSpec, error?: string) => boolean {
@@ -16,12 +17,18 @@ export function specMatcher(filter: ByJob): (jobId: string, spec: JobSpec, error
   };
 }
 
+/** It has the payload only for a text search. */
+export function searchedSpec(state: State, jobId: string, { search, label }: ByJob): JobSpec | undefined {
+  const definition = findDefinition(state, jobId, (search ?? label) !== undefined);
+  return definition && (search === undefined ? { ...settingsOf(definition), payload: null } : specOf(definition));
+}
+
 /** Returns undefined if the filter says nothing about jobs. Otherwise, a job that no longer exists doesn't match. */
 export function jobMatcher(state: State, filter: ByJob): ((jobId: string) => boolean) | undefined {
   if ((filter.namespaces ?? filter.search ?? filter.label) === undefined) return undefined;
   const matches = specMatcher(filter);
   return (jobId) => {
-    const spec = findSpec(state, jobId, (filter.search ?? filter.label) !== undefined);
+    const spec = searchedSpec(state, jobId, filter);
     return spec !== undefined && matches(jobId, spec);
   };
 }

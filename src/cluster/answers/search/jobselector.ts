@@ -262,7 +262,7 @@ export class JobSelector {
     if (job === 0 && ended === undefined) return undefined;
     if (isLeftOut(state, operation, job)) return undefined;
     const definition = ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition);
-    const spec = specOf(definition);
+    const spec = filter.search === undefined ? { ...settingsOf(definition), payload: null } : specOf(definition);
     const status = ended === undefined ? jobStatus(state, job) : ended.status;
     const statuses: readonly string[] = [status, endings[ending] as string];
     if (operation.action === "cancel" && (row.parent !== undefined || !this.endsFinally(jobId, job, spec))) return undefined;

@@ -14,7 +14,7 @@ import { includesDeleted, JobScan } from "../../../jobs/views/jobscan.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import { cursorOf, invalidCursor } from "../cursor.ts";
-import { AFTER_TABLE, hookCharsOf, mayHaveEnded, type JobList, type JobSink } from "../joblist.ts";
+import { AFTER_TABLE, weightOf, mayHaveEnded, type JobList, type JobSink } from "../joblist.ts";
 import type { Slices } from "../slices.ts";
 import { ReadAhead, type Ahead } from "./read-ahead.ts";
 import { ascending, Shortlist } from "./shortlist.ts";
@@ -146,16 +146,16 @@ export class SortedJobs {
   private async show(positions: readonly Position[], filter: JobFilter): Promise<{ items: JobView[]; cutAt?: Position | undefined }> {
     const scan = new JobScan(this.state, filter);
     const shown = new Map<string, JobView>();
-    let [at, hookChars] = [0, 0];
+    let [at, weight] = [0, 0];
     if (positions.length === 0) return { items: [] };
     await this.slices.begin(Number.POSITIVE_INFINITY).run(() => {
       const position = positions[at++] as Position;
       const job = this.jobAt(position, scan, filter);
       if (job !== undefined) {
         shown.set(`${job.uid} ${job.jobId}`, position.turn === undefined ? job : { ...job, cursor: cursorAfter(position) });
-        hookChars += hookCharsOf(job);
+        weight += weightOf(job);
       }
-      return at === positions.length || hookChars >= limits.listedHooksMaxChars;
+      return at === positions.length || weight >= limits.listedMaxChars;
     });
     return { items: [...shown.values()], cutAt: at < positions.length ? positions[at - 1] : undefined };
   }

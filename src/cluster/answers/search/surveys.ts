@@ -101,13 +101,14 @@ async function suggest({ state, jobs }: Sources, read: Read, query: Extract<Quer
     next = await eachPlace(state, read, part === "p" ? Number(place) : 0, (at) => {
       const ended = candidateAt(state, at, hasNews);
       if (ended !== undefined) jobs.addIfFits(ended, filter, sink);
+      return ended !== undefined;
     });
   }
   return { kind, values: values.items, isMore: values.isMore, cursor: next };
 }
 
-/** Returns the cursor to continue with, or undefined at the end. */
-async function eachPlace({ segments }: State, read: Read, from: number, visit: (place: number) => void): Promise<string | undefined> {
+/** Returns the cursor to continue with, or undefined at the end. `visit` returns true if it has read a whole job, which ends the step. */
+async function eachPlace({ segments }: State, read: Read, from: number, visit: (place: number) => boolean): Promise<string | undefined> {
   const left = segments
     .list()
     .filter((segment) => rangeOf(segment).to > from)
@@ -118,7 +119,7 @@ async function eachPlace({ segments }: State, read: Read, from: number, visit: (
     if (segment === undefined) return true;
     const range = rangeOf(segment);
     place = segments.get(segment.number) === undefined ? range.to : Math.max(place, range.from);
-    for (const end = Math.min(range.to, place + PLACES_PER_STEP); place < end; place++) visit(place);
+    for (const end = Math.min(range.to, place + PLACES_PER_STEP); place < end;) if (visit(place++)) break;
     if (place >= range.to) left.pop();
     return left.length === 0;
   });

@@ -110,7 +110,7 @@ export class TableSearch {
     const { end } = this;
     if (this.wanted !== undefined) return this.byName(this.wanted, end);
     const from = this.scan.skip(this.at, end);
-    const until = Math.min(from + STEP_ROWS, end);
+    const until = Math.min(from + STEP_ROWS / this.scan.slowness, end);
     const job = from < until ? this.scan.next(from, until) : until;
     this.at = Math.min(job + 1, until);
     return job < until ? job : 0;
@@ -120,7 +120,7 @@ export class TableSearch {
     this.readsDefinitions = true;
     // Finish building the current part's filter before moving on.
     if (this.learning !== undefined) return this.learn(this.learning, criteria, partEnd(this.at, end));
-    for (let passed = 0; passed < STEP_PARTS; passed++) {
+    for (let passed = 0; passed < STEP_PARTS / this.scan.slowness; passed++) {
       this.at = criteria.found.skip(this.scan.skip(this.at, end), end);
       if (this.at >= end) return 0;
       const until = partEnd(this.at, end);

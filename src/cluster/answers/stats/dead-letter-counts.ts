@@ -288,7 +288,7 @@ export class FailureGroups {
 /** The same error in several namespaces or queues. */
 type Merged = { readonly jobType: string; readonly parts: ErrorGroup[]; count: number; firstId: string };
 
-/** Returns undefined if the kept groups aren't the ones that were asked for, or some errors found no room among them. */
+/** Returns undefined if the kept groups aren't the ones that were asked for, are too many, or some errors found no room among them. */
 export async function keptFailures(
   { state, counts, read }: { readonly state: State; readonly counts: DeadLetterCounts; readonly read: Read },
   selected: () => readonly PlaceLetters[],
@@ -318,6 +318,7 @@ export async function keptFailures(
 }
 
 function largestGroups(places: readonly PlaceLetters[], isByType: boolean): Merged[] | undefined {
+  if (places.length > limits.mergedPlacesMax) return undefined;
   const merged = new Map<string, Merged>();
   for (const { place, ungrouped, groups } of places) {
     if (ungrouped > 0) return undefined;

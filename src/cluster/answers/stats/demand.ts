@@ -7,10 +7,11 @@ import { MINUTE_MS } from "../../../base/duration.ts";
 import { PawlError } from "../../../base/errors.ts";
 import type { State } from "../../../jobs/state.ts";
 import type { Query, Waits } from "../../../jobs/views.ts";
-import { matchesDemand, machinesFor, runStats, slotsFor, type DemandView } from "../../../jobs/views/demand.ts";
+import { addRunStats, matchesDemand, machinesFor, slotsFor, type DemandView } from "../../../jobs/views/demand.ts";
 import { limits } from "../../../limits.ts";
 import type { System } from "../../../system.ts";
 import type { Forecasts } from "../forecast/forecastcache.ts";
+import type { Slices } from "../slices.ts";
 
 type DemandQuery = Extract<Query, { readonly kind: "demand" }>;
 type Leader = { now(): Promise<Waits | undefined> };
@@ -19,12 +20,14 @@ type CacheEntry = { readonly demand: Promise<DemandView>; readonly untilMs: numb
 export class Demands {
   private readonly state: State;
   private readonly forecasts: Forecasts;
+  private readonly slices: Slices;
   private readonly system: Pick<System, "monotonicMs" | "wallMs">;
   private readonly kept = new Map<string, CacheEntry>();
 
-  constructor(state: State, forecasts: Forecasts, system: Pick<System, "monotonicMs" | "wallMs">) {
+  constructor(state: State, forecasts: Forecasts, slices: Slices, system: Pick<System, "monotonicMs" | "wallMs">) {
     this.state = state;
     this.forecasts = forecasts;
+    this.slices = slices;
     this.system = system;
   }
 
@@ -48,7 +51,12 @@ export class Demands {
     // The waiting counts come from the leader (D2).
     if (needs === undefined) throw new PawlError("unavailable", "can't reach the leader to see what is waiting; try again");
     const waiting = needs.reduce((sum, need) => sum + (matchesDemand(need, query) ? need.count : 0), 0);
-    const runs = runStats(this.state.classes, query, limits.demandWithinMs);
+    const sum = { running: 0, ended: 0, ranMs: 0 };
+    await this.slices.begin(Number.POSITIVE_INFINITY).each(this.state.classes.all(), (shared) => addRunStats(sum, shared, query));
+    const runs = {
+      running: sum.running,
+      runTimeMs: sum.ended === 0 ? limits.demandWithinMs : Math.max(1, Math.round(sum.ranMs / sum.ended)),
+    };
     const coming = await this.coming(query, Math.max(runs.runTimeMs, limits.demandWithinMs));
     const found = { ...runs, waiting, coming, ...machinesFor(this.state.nodes.rows, query) };
     return { ...found, wanted: slotsFor(found, limits.demandWithinMs) };

@@ -39,6 +39,7 @@ export class HeldBack {
   /** `names` lists the caller's namespaces, and `waits` covers only those. `waits` is undefined while the leader is unreachable. */
   async of(waits: Pick<Waits, "reasons"> | undefined, names: readonly string[] | undefined): Promise<HeldBackView> {
     const reasons = Object.entries(waits?.reasons ?? {}).filter(([, count]) => count > 0) as [WaitReason, number][];
+    const lateMs = await this.lateIn(names);
     const found = await this.bySpace.within(this.system, PATIENCE);
     const visible = names?.flatMap((name) => found?.get(name) ?? []) ?? [...(found?.values() ?? [])];
     const jobs = visible
@@ -47,7 +48,7 @@ export class HeldBack {
       .flatMap((job) => this.named(job, names));
     return {
       reasons: waits && Object.fromEntries(reasons.map(([reason, count]) => [reason, Math.round(count)])),
-      lateMs: this.lateIn(names),
+      lateMs,
       conditions: found && sumOf(visible),
       sleeping: found && visible.reduce((sum, { sleeping }) => sum + sleeping, 0),
       stranded: { count: visible.reduce((sum, { stranded }) => sum + stranded, 0), jobs },
@@ -62,7 +63,7 @@ export class HeldBack {
     return blocker === undefined ? [] : [{ jobId: definitionOf(state, job).jobId, text: blocker.text }];
   }
 
-  private lateIn(names: readonly string[] | undefined): number | undefined {
+  private async lateIn(names: readonly string[] | undefined): Promise<number | undefined> {
     const { state, pausedAtMs } = this;
     const nowMs = Math.max(state.clockMs, this.system.wallMs());
     // If the cluster or a queue is paused now, assume that it stays paused until the next poll.
@@ -74,10 +75,10 @@ export class HeldBack {
       return isLimited ? Number.POSITIVE_INFINITY : Math.max(pausedUntilMs, pausedAtMs.get(queue) ?? 0);
     };
     let allFreeFromMs = pausedUntilMs;
-    for (const queue of state.groups.rows) {
+    await this.slices.begin(Number.POSITIVE_INFINITY).each(state.groups.rows, (queue) => {
       if (queue.halt !== undefined) pausedAtMs.set(queue, untilMs);
       allFreeFromMs = Math.max(allFreeFromMs, freeFromMs(queue));
-    }
+    });
     const isFree = (job: number, dueMs: number): boolean => {
       // If the job has ended, its queue is unknown. In that case, count the run only if no queue could have delayed it.
       if (!state.jobs.pool.has(job)) return dueMs > allFreeFromMs;
@@ -92,8 +93,8 @@ export class HeldBack {
   private async count(tables: TableCounts): Promise<TimedValue<ReadonlyMap<string, JobTally>>> {
     await tables.catchUp();
     const census = new JobCensus(this.state, tables.nowMs());
-    for (const tally of tables.tallies()) census.tallyIn(tally.place.namespace).sleeping += tally.count("sleeping");
-    const steps = census.steps(tables.partition());
+    const partition = await tables.partition((tally) => void (census.tallyIn(tally.place.namespace).sleeping += tally.count("sleeping")));
+    const steps = census.steps(partition);
     return { value: census.tallies, spentMs: await this.slices.whole(() => steps.next().done === true) };
   }
 }

@@ -33,13 +33,19 @@ export type KeptCounts = { readonly tables: TableCounts; readonly letters: DeadL
 /** `runsIn` has the namespaces in which the caller may read runs, and so their errors. By default, that is all of them. */
 type TypeFilter = PlaceFilter & { readonly runsIn?: ReadonlySet<string> | undefined };
 
+const kinds = ["scheduled", "due", "queued", "running", "retrying", "sleeping", "paused"] as const;
+
 type Usage = {
   readonly spaces: Set<string>;
-  readonly tallies: PlaceTally[];
-  readonly durations: Durations[];
+  readonly counts: Record<(typeof kinds)[number], number>;
+  readonly durations: Durations;
   failed: number;
   completed: number;
+  waitingSince?: First;
+  retryingSince?: First;
+  latestRetry?: First;
 };
+type First = ReturnType<Ranking["first"]>;
 
 export class JobTypeCounts {
   private readonly state: State;
@@ -65,8 +71,11 @@ export class JobTypeCounts {
     const read = this.slices.begin(Number.POSITIVE_INFINITY);
     await letters.catchUp(read);
     await completed.sumUp(read, () => tables.nowMs());
-    const places = [...letters.places().map(({ place }) => place), ...completed.lastHour(tables.nowMs()).map(([key]) => placeOfKey(key))];
-    return places.filter((place) => isAt(place, { namespaces })).map(({ queue }) => queue);
+    const queues: string[] = [];
+    const add = (place: CountPlace): unknown => isAt(place, { namespaces }) && queues.push(place.queue);
+    await read.each(completed.lastHour(tables.nowMs()), ([key]) => add(placeOfKey(key)));
+    await read.each(letters.places(), ({ place }) => add(place));
+    return queues;
   }
 
   /** Sorted by name. */
@@ -78,7 +87,10 @@ export class JobTypeCounts {
     await completed.catchUp(this.slices.begin(limits.surveySpendMs, caller), tables.nowMs());
     await completed.sumUp(read, () => tables.nowMs());
     await tables.catchUp(read);
-    const counted = this.countAll(filter);
+    // A minute may have ended meanwhile.
+    if (!completed.isSummed(tables.nowMs())) await completed.sumUp(read, () => tables.nowMs());
+    const isCompletedKnown = !completed.isBehind;
+    const counted = await this.countAll(read, filter);
     const nodes = this.state.nodes.rows.filter(({ session, halt }) => session !== 0 && halt === undefined);
     const offered = filter.queue === undefined ? nodes.flatMap(({ offer }) => offer?.types ?? []) : [];
     const names = [...new Set([...counted.keys(), ...offered])].filter((name) => name === (filter.jobType ?? name));
@@ -92,8 +104,8 @@ export class JobTypeCounts {
       const ids = nodes.filter((node) => takesType(node, jobType, spaces)).map(({ id }) => id);
       // Nodes offer the built-in types by themselves, so those are listed only if a job uses them.
       if (used === undefined && (ids.length === 0 || BUILT_IN_TYPES.has(jobType))) return false;
-      const counts = used?.counts ?? this.countsOf(unused(), true, filter);
-      const took = percentilesOf(used?.durations ?? []);
+      const counts = this.countsOf(used ?? unused(), used === undefined || isCompletedKnown);
+      const took = percentilesOf(used === undefined ? [] : [used.durations]);
       views.push({ jobType, ...counts, took, workers: ids.length, workerIds: ids.sort().slice(0, WORKERS_NAMED) });
       return false;
     });
@@ -105,65 +117,79 @@ export class JobTypeCounts {
     const { tables, completed } = this.kept;
     const read = this.slices.begin(Number.POSITIVE_INFINITY);
     await completed.sumUp(read, () => tables.nowMs());
-    const left = Map.groupBy(completed.lastHour(tables.nowMs()), ([key]) => placeOfKey(key).jobType).entries();
+    const byType = new Map<string, Durations>();
+    await read.each(completed.lastHour(tables.nowMs()), ([key, { durations }]) => {
+      addAll(byType.getOrInsert(placeOfKey(key).jobType, new Map()), durations);
+    });
     const found: TypeDurations[] = [];
-    await read.run(() => {
-      const [jobType, counters = []] = left.next().value ?? [];
-      const took = percentilesOf(counters.map(([, { durations }]) => durations));
-      if (jobType !== undefined && took !== undefined) found.push({ jobType, ...took });
-      return jobType === undefined;
+    await read.each(byType, ([jobType, durations]) => {
+      const took = percentilesOf([durations]);
+      if (took !== undefined) found.push({ jobType, ...took });
     });
     return found.sort((a, b) => b.p95Ms - a.p95Ms || ascending(a.jobType, b.jobType)).slice(0, most);
   }
 
   /** Takes all counts between the same two entries, so that a job which moves from one to another is counted once. */
-  private countAll(filter: TypeFilter): Map<string, Usage & { readonly counts: TypeCounts }> {
+  private async countAll(read: Read, filter: TypeFilter): Promise<Map<string, Usage>> {
     const { tables, letters, completed } = this.kept;
     const byType = new Map<string, Usage>();
-    const usageAt = (place: CountPlace): Usage => {
-      if (!isAt(place, filter)) return unused();
-      const usage = byType.get(place.jobType) ?? unused();
-      byType.set(place.jobType, usage);
-      usage.spaces.add(place.namespace);
+    const usageAt = (place: CountPlace): Usage | undefined => {
+      const usage = isAt(place, filter) ? byType.getOrInsertComputed(place.jobType, unused) : undefined;
+      usage?.spaces.add(place.namespace);
       return usage;
     };
-    for (const tally of tables.tallies()) usageAt(tally.place).tallies.push(tally);
-    for (const { place, count } of letters.places()) usageAt(place).failed += count;
-    for (const [key, { count, durations }] of completed.lastHour(tables.nowMs())) {
+    const [places, lastHour] = [letters.places(), completed.lastHour(tables.nowMs())];
+    const failed = places.map(({ count }) => count);
+    await tables.visit((tally) => addTally(usageAt(tally.place), tally, filter), read);
+    await read.each(places.entries(), ([at, { place }]) => {
+      const usage = usageAt(place);
+      if (usage !== undefined) usage.failed += failed[at] as number;
+    });
+    await read.each(lastHour, ([key, { count, durations }]) => {
       const usage = usageAt(placeOfKey(key));
+      if (usage === undefined) return;
       usage.completed += count;
-      usage.durations.push(durations);
-    }
-    return new Map([...byType].map(([name, usage]) => [name, { ...usage, counts: this.countsOf(usage, !completed.isBehind, filter) }]));
+      addAll(usage.durations, durations);
+    });
+    return byType;
   }
 
-  private countsOf({ tallies, failed, completed }: Usage, isCompletedKnown: boolean, { runsIn }: TypeFilter): TypeCounts {
-    const sum = (kind: Parameters<PlaceTally["count"]>[0]): number => tallies.reduce((total, tally) => total + tally.count(kind), 0);
-    const first = (heapOf: (tally: PlaceTally) => Ranking | undefined): ReturnType<Ranking["first"]> =>
-      tallies.flatMap((tally) => heapOf(tally)?.first() ?? []).sort((a, b) => a.key - b.key)[0];
-    const latest = first(({ place, latestRetries }) => (runsIn?.has(place.namespace) === false ? undefined : latestRetries));
+  private countsOf({ counts, failed, completed, waitingSince, retryingSince, latestRetry }: Usage, isCompletedKnown: boolean): TypeCounts {
     return {
-      scheduled: sum("scheduled"),
-      due: sum("due"),
-      queued: sum("queued"),
-      running: sum("running"),
-      retrying: sum("retrying"),
-      sleeping: sum("sleeping"),
-      paused: sum("paused"),
+      ...counts,
       failed,
       completed: isCompletedKnown ? completed : undefined,
-      waitingSinceMs: first(({ waitingSince }) => waitingSince)?.key,
-      retryingSinceMs: first(({ retryingSince }) => retryingSince)?.key,
-      lastRetry: latest && retryOf(this.state, latest.row),
+      waitingSinceMs: waitingSince?.key,
+      retryingSinceMs: retryingSince?.key,
+      lastRetry: latestRetry && retryOf(this.state, latestRetry),
     };
   }
 }
 
 function unused(): Usage {
-  return { spaces: new Set(), tallies: [], durations: [], failed: 0, completed: 0 };
+  const counts = { scheduled: 0, due: 0, queued: 0, running: 0, retrying: 0, sleeping: 0, paused: 0 };
+  return { spaces: new Set(), counts, durations: new Map(), failed: 0, completed: 0 };
 }
 
-function retryOf(state: State, slot: number): TypeCounts["lastRetry"] {
+function addTally(usage: Usage | undefined, tally: PlaceTally, { runsIn }: TypeFilter): void {
+  if (usage === undefined) return;
+  for (const kind of kinds) usage.counts[kind] += tally.count(kind);
+  usage.waitingSince = earlier(usage.waitingSince, tally.waitingSince.first());
+  usage.retryingSince = earlier(usage.retryingSince, tally.retryingSince.first());
+  if (runsIn?.has(tally.place.namespace) !== false) usage.latestRetry = earlier(usage.latestRetry, tally.latestRetries.first());
+}
+
+function earlier(one: First, other: First): First {
+  return one === undefined || (other !== undefined && other.key < one.key) ? other : one;
+}
+
+function addAll(sum: Durations, durations: Durations): void {
+  for (const [bucket, runs] of durations) addTo(sum, bucket, runs);
+}
+
+/** Its key is the negative token of its last attempt, which tells whether the row still has that run. */
+function retryOf(state: State, { row: slot, key }: NonNullable<First>): TypeCounts["lastRetry"] {
+  if (!state.live.pool.has(slot) || state.live.token[slot] !== -key) return undefined;
   const sequence = state.live.sequence[slot] as number;
   const note = state.cold.get(coldKeys.note(sequence));
   const { jobId } = definitionOf(state, state.live.job[slot] as number);
@@ -183,13 +209,20 @@ function takesType(node: NodeRow, jobType: string, spaces: ReadonlySet<string> |
 
 const COMPLETED = endings.indexOf("completed");
 const STEP_RECORDS = 64;
+const STEP_PLACES = 256;
 /** Records are in the order in which their results arrived, which can be a while after they ended. */
 const LATE_MINUTES = 10;
 
 /** By `placeKey`. */
 type Counts = Map<string, Counter>;
-/** The minutes in `left` haven't been added yet. */
-type StoredSum = { readonly stored: readonly number[]; readonly minute: number; readonly left: number[]; readonly counts: Counts };
+/** `left` has the stored counts that haven't been added yet. */
+type StoredSum = {
+  readonly stored: readonly number[];
+  readonly minute: number;
+  readonly counts: Counts;
+  left: Iterator<Counted> | undefined;
+};
+type Counted = readonly [key: string, counter: Counter];
 
 export class CompletedCounts {
   private readonly state: State;
@@ -226,35 +259,48 @@ export class CompletedCounts {
 
   /** Does most of the work of the next `lastHour` in short steps. */
   async sumUp(read: Read, nowMs: () => number): Promise<void> {
-    await read.runToEnd(() => this.addStored(nowMs()).left.length === 0);
+    await read.runToEnd(() => this.addStored(nowMs()).left === undefined);
   }
 
-  /** A place can come several times. While `isBehind`, runs from before the upgrade are missing. */
-  lastHour(nowMs: number): [key: string, counter: Counter][] {
+  isSummed(nowMs: number): boolean {
+    return this.sumAt(nowMs).left === undefined;
+  }
+
+  /** As of the call. A place can come several times. While `isBehind`, runs from before the upgrade are missing. */
+  lastHour(nowMs: number): Iterable<Counted> {
     const { completions } = this.state;
-    let sum = this.addStored(nowMs);
-    while (sum.left.length > 0) sum = this.addStored(nowMs);
+    while (this.addStored(nowMs).left !== undefined);
     for (const each of this.earlier.keys()) if (!isRecent(each, nowMs)) this.earlier.delete(each);
     const current = isRecent(completions.minute, nowMs) ? completions.countsIn(completions.minute) : [];
-    return [sum.counts, current, ...this.earlier.values()].flatMap((counts) => [...counts]);
+    const copied = Array.from(current, ([key, counter]): Counted => [key, { ...counter }]);
+    const parts: Iterable<Counted>[] = [this.sumAt(nowMs).counts, copied, ...this.earlier.values()];
+    return parts.values().flatMap((part) => part);
   }
 
-  /** Adds one more minute. */
-  private addStored(nowMs: number): StoredSum {
+  private sumAt(nowMs: number): StoredSum {
     const { completions } = this.state;
     const [{ stored }, minute] = [completions, Math.floor(nowMs / MINUTE_MS)];
     if (this.storedSum?.stored !== stored || this.storedSum.minute !== minute) {
-      this.storedSum = { stored, minute, left: stored.filter((each) => isRecent(each, nowMs)), counts: new Map() };
+      const left = stored.values().flatMap((each) => (isRecent(each, nowMs) ? completions.countsIn(each) : []));
+      this.storedSum = { stored, minute, left, counts: new Map() };
     }
-    const { left, counts } = this.storedSum;
-    const next = left.at(-1);
-    for (const [key, { count, durations }] of next === undefined ? [] : completions.countsIn(next)) {
-      const sum = counterIn(counts, key);
-      sum.count += count;
-      for (const [bucket, runs] of durations) addTo(sum.durations, bucket, runs);
-    }
-    left.pop();
     return this.storedSum;
+  }
+
+  /** Adds a few more places. */
+  private addStored(nowMs: number): StoredSum {
+    const stored = this.sumAt(nowMs);
+    for (let count = 0; count < STEP_PLACES && stored.left !== undefined; count++) {
+      const next = stored.left.next();
+      if (next.done === true) stored.left = undefined;
+      else {
+        const [key, counter] = next.value;
+        const sum = counterIn(stored.counts, key);
+        sum.count += counter.count;
+        addAll(sum.durations, counter.durations);
+      }
+    }
+    return stored;
   }
 
   private get uncountedOrdinal(): number {

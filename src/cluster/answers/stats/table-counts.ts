@@ -15,7 +15,7 @@ import { lastStep } from "../../../jobs/workflows/step-logs.ts";
 import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";
 import type { System } from "../../../system.ts";
-import type { Slices } from "../slices.ts";
+import type { Read, Slices } from "../slices.ts";
 
 /** A row's cell is `number * CELLS + kind`, plus the flags below, or 0 if it is unused. The number is an index in `byNumber`. */
 const kinds = { idle: 0, scheduled: 1, due: 2, paused: 3, queued: 4, running: 5, retrying: 6, sleeping: 7 } as const;
@@ -32,6 +32,7 @@ const BLOCK_ROWS = 32;
 /** The work of one step, and what its parts cost. The unit is one unchanged block. */
 const STEP_WORK = 32_768;
 const ROW_WORK = 32;
+const PLACE_WORK = 128;
 const READ_WORK = 4_096;
 /** Rows change between the steps of a pass, so passes repeat until one had little to do. The last one is never interrupted. */
 const PASSES_MAX = 4;
@@ -150,10 +151,38 @@ export class TableCounts {
     return [...counter.byPlace.values()];
   }
 
-  /** A copy, which later entries don't change. Call `catchUp` first. */
-  partition(): JobPartition {
-    const ordinary = this.tallies().flatMap((tally) => Array.from(tally.ordinary.values(), (group) => ({ ...group })));
-    return { ordinary, others: (this.counter as Counter).others.slice(0, blocksOf(this.state.jobs.rows)) };
+  /**
+   * Shows each tally once as it is at the moment of the call, in short steps. Call `catchUp` first. A tally that another query is about to
+   * recount is shown ahead of its turn, so the rows that it names may have changed by then.
+   */
+  async visit(show: (tally: PlaceTally) => void, read: Read = this.slices.begin(Number.POSITIVE_INFINITY)): Promise<void> {
+    const tallies = this.tallies();
+    const { visitors, numbers } = this.counter as Counter;
+    const isLeft = new Uint8Array(numbers).fill(1);
+    const visitor = (tally: PlaceTally): void => {
+      // An empty one is new, and may have the number of one that was shown.
+      if (isLeft[tally.number] === 1 && tally.jobs + tally.runs > 0) show(tally);
+      isLeft[tally.number] = 0;
+    };
+    visitors.add(visitor);
+    await read.each(tallies, visitor).finally(() => visitors.delete(visitor));
+  }
+
+  /** A copy, which later entries don't change. Call `catchUp` first. `show` gets the same tallies. */
+  async partition(show: (tally: PlaceTally) => void): Promise<JobPartition> {
+    const ordinary: OrdinaryJobs[] = [];
+    const visited = this.visit((tally) => {
+      show(tally);
+      for (const group of tally.ordinary.values()) ordinary.push({ ...group });
+    });
+    const others = this.others();
+    await visited;
+    return { ordinary, others };
+  }
+
+  /** A copy of the partition's bits, as of the last `tallies`. */
+  others(): Int32Array {
+    return (this.counter as Counter).others.slice(0, blocksOf(this.state.jobs.rows));
   }
 }
 
@@ -162,6 +191,8 @@ class Counter {
   /** All work so far, except on unchanged blocks, which no further pass would save. */
   rowWork = 0;
   readonly others: Int32Array;
+  /** Each is called before a tally changes. */
+  readonly visitors = new Set<(tally: PlaceTally) => void>();
   private readonly state: State;
   private readonly columns: Columns;
   private readonly touchedJobs: Int32Array;
@@ -190,6 +221,16 @@ class Counter {
       nextDueAtMs: sparseColumn<Float64Array>(Float64Array, this.touchedJobs.length),
       nextWakeAtMs: sparseColumn<Float64Array>(Float64Array, this.touchedRuns.length),
     };
+  }
+
+  /** One more than the highest number of a tally. */
+  get numbers(): number {
+    return this.byNumber.length;
+  }
+
+  private beforeChange(tally: PlaceTally): PlaceTally {
+    if (this.visitors.size > 0) for (const visitor of this.visitors) visitor(tally);
+    return tally;
   }
 
   *pass(nowMs: number): Generator<void> {
@@ -237,7 +278,7 @@ class Counter {
     const wasPaused = ((cells[job] as number) & PAUSED) !== 0;
     const before = this.uncount(job, 0);
     if (!jobs.has(job, jobFlags.used)) return this.dropIfEmpty(before);
-    const tally = this.tallyOf(job, state.classOf(job).spec.jobType);
+    const tally = this.beforeChange(this.tallyOf(job, state.classOf(job).spec.jobType));
     const kind = kinds[countOfJob(state, job, this.nowMs) ?? "idle"];
     cells[job] = this.classify(job, kind, tally) * CELLS + kind + flagsOf(state, job);
     addCell(tally, cells[job], 0, 1);
@@ -262,7 +303,7 @@ class Counter {
     const job = live.job[slot] as number;
     if (name !== undefined) {
       if (live.version[slot] !== state.jobs.revision[job]) this.spend(READ_WORK);
-      const tally = this.tallyOf(job, state.classOfLive(slot).jobType);
+      const tally = this.beforeChange(this.tallyOf(job, state.classOfLive(slot).jobType));
       this.columns.cells[item] = tally.number * CELLS + kinds[name];
       addCell(tally, kinds[name], slot, 1);
       if (name === "queued") tally.waitingSince.add(item, waitingSinceMs(state, slot));
@@ -321,6 +362,7 @@ class Counter {
     if (cell === 0) return undefined;
     const holder = this.byNumber[Math.floor(cell / CELLS)] as PlaceTally | OrdinaryJobs;
     const kind = cell & KIND_MASK;
+    this.beforeChange(holder instanceof PlaceTally ? holder : holder.tally);
     const tally = holder instanceof PlaceTally ? holder : this.leave(holder, kind);
     if (slot === 0) this.others[item >>> 5] = (this.others[item >>> 5] as number) & ~(1 << item);
     this.columns.cells[item] = 0;
@@ -338,6 +380,7 @@ class Counter {
     let tally = this.byClass.get(shared);
     if (tally?.place.jobType === jobType && tally.place.namespace === namespace && byNumber[tally.number] === tally) return tally;
     const place = { namespace, jobType, queue: shared.queue.name };
+    this.spend(PLACE_WORK);
     tally = this.byPlace.get(placeKey(place)) ?? new PlaceTally(place, this.freeNumbers.pop() ?? byNumber.length, this.columns);
     this.byPlace.set(placeKey(place), (byNumber[tally.number] = tally));
     this.byClass.set(shared, tally);
