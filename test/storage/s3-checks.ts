@@ -112,6 +112,11 @@ export async function checkLinks(t: TestContext, { access }: S3Server): Promise<
     });
   });
 
+  await t.test("NoSuchUpload is an empty list of uploads", async () => {
+    const none: Fault = (call, response) => (call.url?.includes("uploads") ? refuse(call, response, 404, "NoSuchUpload") : undefined);
+    await through(none, async (store) => assert.deepEqual(await store.unfinished("pawl-"), []));
+  });
+
   await t.test("an upload that is really gone fails", async () => {
     const gone: Fault = (call, response) => {
       return call.method === "POST" && call.url?.includes("uploadId") ? refuse(call, response, 404, "NoSuchUpload") : undefined;

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { ClosedBodies } from "../../src/base/backup-address.ts";
 import { utf8Bytes } from "../../src/base/bytes.ts";
+import { PawlError } from "../../src/base/errors.ts";
 import { firstPlaceOf, segmentOf } from "../../src/jobs/finished/bodies.ts";
 import { listBackups, objectsOf, sourceIn } from "../../src/storage/backups/catalog.ts";
 import { takeBackup, type BackupAttempt, type TakenBackup } from "../../src/storage/backups/scheduled.ts";
@@ -88,6 +89,28 @@ const alone: Contract = {
     await overwrite(store, `${FOLDER}notes`, Uint8Array.of(1));
     await take(store, 4, undefined);
     assert.deepEqual([await namesIn(store), (await namesIn(store, "shared-bodies/two/")).length], [[`${FOLDER}notes`], 1]);
+  },
+
+  "an erased object goes although the store fails every other chore": async ({ store }) => {
+    for (const [at, code] of (["config", "io", "unavailable"] as const).entries()) {
+      const refuse = (): Promise<never> => Promise.reject(new PawlError(code, "no chores"));
+      const isChore = (name: string): boolean => !name.startsWith(FOLDER) && !name.startsWith("pawl-") && !name.startsWith("latest");
+      const failing: BackupStore = {
+        ...store,
+        unfinished: refuse,
+        list: (prefix) => (isChore(prefix) ? refuse() : store.list(prefix)),
+        create: (name, writer) => (isChore(name) ? refuse() : store.create(name, writer)),
+      };
+      await take(store, 2 * at + 1, [`secret ${at}`]);
+      const before = await namesIn(store);
+      const { warnings } = await take(failing, 2 * at + 2, ["erased"]);
+      assert.match(warnings.join(), /no chores/);
+      assert.deepEqual(
+        (await namesIn(store)).map((name) => before.includes(name)),
+        [false],
+      );
+      await assertWhole(store);
+    }
   },
 
   "an object stays while only an older backup names it": async ({ store }) => {

@@ -56,12 +56,15 @@ function storeIn(client: S3Client, bucket: string, [folder = "", ...others]: rea
     // One page is enough, because every backup clears the leftovers of earlier ones.
     async unfinished(prefix) {
       const action = `list unfinished uploads in ${locationOf("")}`;
-      const { xml } = await client.call({ action, method: "GET", key: "", query: { uploads: "", prefix: folder + prefix } });
-      const uploads = childrenOf(xml, "Upload").filter((upload) => childText(upload, "Key").startsWith(folder + prefix));
+      const query = { uploads: "", prefix: folder + prefix };
+      // rclone answers NoSuchUpload if there is none.
+      const reply = await client.call({ action, method: "GET", key: "", query }).catch(ignoreErrors("not_found"));
+      if (reply === undefined) return [];
+      const uploads = childrenOf(reply.xml, "Upload").filter((upload) => childText(upload, "Key").startsWith(folder + prefix));
       return uploads.map((upload) => {
         const name = childText(upload, "Key").slice(folder.length);
-        const query = { uploadId: childText(upload, "UploadId") };
-        return { name, remove: () => remove({ ...target("abort the upload of", name), query }) };
+        const own = { uploadId: childText(upload, "UploadId") };
+        return { name, remove: () => remove({ ...target("abort the upload of", name), query: own }) };
       });
     },
     async *read(name, maxBytes) {

@@ -181,7 +181,7 @@ async function pruneFolder(store: BackupStore, owner: Owner, pruner: Pruner, ref
   // A key that was made for plain backups may not be allowed to look there.
   const files = await (marker === undefined ? store.list(folder).catch(ignoreErrors("not_found", "config")) : store.list(folder));
   if (files === undefined) return;
-  await pruneLists(store, owner);
+  await chore(pruneLists(store, owner), refusals);
   if (files.length === 0) return;
   const [read, named, tried] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const readList = async (name: string): Promise<void> => {
@@ -197,11 +197,12 @@ async function pruneFolder(store: BackupStore, owner: Owner, pruner: Pruner, ref
   if (owner.name !== undefined) {
     const objects = await listOf(store, owner.name);
     for (const { name } of objects) named.add(name);
-    await saveList(store, owner.name, objects);
+    await chore(saveList(store, owner.name, objects), refusals);
   }
   const isLeftover = (name: string): boolean => (parseObjectName(name)?.index ?? Infinity) <= owner.index;
   const leftovers = files.filter(({ name }) => isLeftover(name)).map(({ name }) => ({ name, remove: () => store.remove(name) }));
-  const uploads = (await store.unfinished(folder)).map(({ name, remove }) => ({ name: `the unfinished ${name}`, remove }));
+  const unfinished = (await chore(store.unfinished(folder), refusals)) ?? [];
+  const uploads = unfinished.map(({ name, remove }) => ({ name: `the unfinished ${name}`, remove }));
   if (files.some(({ name }) => name !== marker && expiryOf(name) !== undefined)) await clearMarkers(store, folder, pruner, tried);
   for (const { name, remove } of [...leftovers, ...uploads]) {
     if (named.has(name)) continue;
@@ -210,6 +211,14 @@ async function pruneFolder(store: BackupStore, owner: Owner, pruner: Pruner, ref
     if (named.has(name)) continue;
     await refusals.despite(() => remove().then(() => log(`deleted ${name}`)));
   }
+}
+
+/** Leftovers may hold erased jobs, so no failed chore may keep them. A server can fail one kind of request forever, even with a 500. */
+function chore<T>(work: Promise<T>, refusals: StoreRefusals): Promise<T | undefined> {
+  const asRefusal = (error: unknown): never => {
+    throw error instanceof PawlError ? new PawlError("io", error.message, { cause: error }) : error;
+  };
+  return refusals.despite(() => work.catch(asRefusal));
 }
 
 /** Returns false if another attempt may be running. Otherwise deletes the other markers that it hasn't `tried` to yet. */
