@@ -13,6 +13,15 @@ export function parseMailAddress(text: string): MailAddress | undefined {
   return ADDRESS.test(address) ? { name: (named?.[1] ?? named?.[2] ?? "").trim(), address } : undefined;
 }
 
+/** Characters that come from pasting and can't be seen. Some scripts need the two joiners. */
+const INVISIBLE = /(?![\u200c\u200d])\p{Cf}/u;
+
+/** Whether Nodemailer would send to it. Stored jobs may have other addresses, so only new ones are checked. */
+export function isSendable({ address }: MailAddress): boolean {
+  const plain = address.normalize("NFKC");
+  return ADDRESS.test(plain) && !INVISIBLE.test(plain) && !/^\.|@.*\.\./.test(plain);
+}
+
 export function splitMailAddresses(text: string): string[] {
   return text
     .split(SEPARATOR)

@@ -7,7 +7,7 @@ import { formatDuration, parseDuration } from "../base/time.ts";
 import { realSystem, type System } from "../system.ts";
 import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "../worker/executor.ts";
 import { checkOrder } from "../worker/container/payload.ts";
-import { parseEmail } from "../worker/email/message.ts";
+import { checkEmail } from "../worker/email/message.ts";
 import { noopExecutor } from "../worker/noop.ts";
 import { pluginExecutor, type HandlerContext } from "../worker/plugin.ts";
 import { checkRequest } from "../worker/request.ts";
@@ -48,7 +48,7 @@ export function standIns(parts: StandInParts): ReadonlyMap<string, Executor> {
     http: [checkRequest, done],
     shell: [checkCommand, done],
     container: [checkOrder, done],
-    email: [(payload) => void parseEmail(payload), done],
+    email: [checkEmail, done],
   };
   const types = new Set([...Object.keys(builtIn), ...Object.keys(parts.handlers), ...parts.remote.keys()]);
   return new Map(

@@ -15,8 +15,8 @@ import { messageOf as reasonOf } from "../base/errors.ts";
 import { allAuthorities, isUnknownAuthority } from "../base/outgoing-http.ts";
 import { limits } from "../limits.ts";
 import { realSystem } from "../system.ts";
-import { mailFailureText, quotedReply, type MailFailure } from "./email/failures.ts";
-import { buildEmail, parseEmail, type EmailMessage } from "./email/message.ts";
+import { isInvalidAddress, mailFailureText, quotedReply, type MailFailure } from "./email/failures.ts";
+import { buildEmail, checkEmail, quotedAddress, type EmailMessage } from "./email/message.ts";
 import { AccessTokens, TokenFailure } from "./email/oauth.ts";
 import { failedWith, succeeded, type Executor, type RunContext, type RunOutcome } from "./executor.ts";
 import { Mask } from "./secrets/mask.ts";
@@ -45,7 +45,7 @@ export function emailExecutor(options: EmailOptions): Executor {
   const login = options.server.oauth ? "oauth" : options.server.login && "password";
   return {
     type: "email",
-    validate: (payload) => void parseEmail(payload),
+    validate: checkEmail,
     async run(context) {
       const message = buildEmail(context, options.from);
       const recipients = new Recipients(message.to, context);
@@ -59,7 +59,9 @@ export function emailExecutor(options: EmailOptions): Executor {
         if (context.signal.aborted) return failedWith(reasonOf(context.signal.reason));
         if (error instanceof TokenFailure) return failedWith(error.message);
         const refusals = logRejections(error, context);
-        const isPartial = recipients.deliveredCount > 0 && (error as MailFailure).command === "RCPT TO";
+        const failure = error as MailFailure;
+        const isPartial =
+          recipients.deliveredCount > 0 && (failure.command === "RCPT TO" || (isInvalidAddress(failure) && refusals.length > 0));
         return isPartial ? partialOutcome(refusals, recipients, endpoint, context) : failedWith(mailFailureText(error, endpoint, login));
       }
     },
@@ -68,24 +70,39 @@ export function emailExecutor(options: EmailOptions): Executor {
 
 /** The outcome when the server accepted some recipients and rejected the rest (L3, L4). */
 function partialOutcome(refusals: readonly MailFailure[], recipients: Recipients, endpoint: string, context: RunContext): RunOutcome {
-  const named = refusals.slice(0, REFUSALS_NAMED).map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`);
-  const others = refusals.length > named.length ? ` and ${refusals.length - named.length} more` : "";
+  const rejected = refusals.filter((each) => !isInvalidAddress(each));
+  const lists = [
+    listed(
+      "the server rejected",
+      rejected.map(({ recipient, response = "" }) => `${recipient} (${quotedReply(response)})`),
+    ),
+    listed(
+      "not a valid address:",
+      refusals.filter(isInvalidAddress).map(({ recipient = "" }) => quotedAddress(recipient)),
+    ),
+  ];
   const summary = `the message was accepted for ${recipients.deliveredCount} of ${recipients.count} recipients`;
-  const text = `${endpoint}: ${summary}; the server rejected ${named.join(", ")}${others}`;
+  const text = `${endpoint}: ${summary}${lists.join("")}`;
   const { news, jobId, executionId, logger, output } = context;
   // A test alert fails if any recipient is rejected, since its purpose is to find wrong addresses.
   const isRealAlert = news?.events.some(({ event }) => event !== "test") === true;
-  if (!isRealAlert || refusals.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
+  if (!isRealAlert || rejected.some(({ responseCode = 0 }) => responseCode < 500)) return failedWith(text);
   output.write("log", `warn ${text}\n`);
   const refused = refusals.map(({ recipient }) => recipient);
   logger.warn({ jobId, executionId, refused }, "the mail server rejected some recipients of an alert");
   return succeeded;
 }
 
+function listed(label: string, recipients: readonly string[]): string {
+  const others = recipients.length > REFUSALS_NAMED ? ` and ${recipients.length - REFUSALS_NAMED} more` : "";
+  return recipients.length === 0 ? "" : `; ${label} ${recipients.slice(0, REFUSALS_NAMED).join(", ")}${others}`;
+}
+
 /** Writes each rejected recipient and the server's response to the output, and returns the rejections. */
 function logRejections(from: unknown, { output }: RunContext): readonly MailFailure[] {
   const { rejectedErrors = [] } = from as { readonly rejectedErrors?: readonly MailFailure[] };
-  for (const { recipient = "", response = "" } of rejectedErrors) output.write("response", `${recipient}: ${response}\n`);
+  for (const { recipient = "", response = "not a valid address" } of rejectedErrors)
+    output.write("response", `${recipient}: ${response}\n`);
   return rejectedErrors;
 }
 

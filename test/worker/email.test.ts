@@ -329,6 +329,33 @@ test("an alert counts as delivered despite a permanently bad address, but its te
   assert.match((await attemptsOf(port, "gone@example.com", { news: newsOf("failed") })()).error ?? "", /rejected the recipients/);
 });
 
+const MISTYPED = ["a\u200b@example.com", ".a@example.com", "a@example..com", "a\uff0cb@example.com", "a@\u2474.com"];
+
+test("a stored alert counts as delivered despite an address that Nodemailer refuses, also if it was being retried", async () => {
+  const { arrived, port } = await mailServer();
+  const news: News = { events: [{ event: "failed", atMs: 0, jobId: "load", text: "" }], more: 0 };
+  for (const wrong of MISTYPED) {
+    const attempt = attemptsOf(port, `ops@example.com, ${wrong}`, { news });
+    assert.deepEqual([(await attempt()).error, (await attempt()).error, arrived.splice(0).length], [undefined, undefined, 1], wrong);
+  }
+  const errorOf = async (to: string): Promise<string | undefined> => (await send(mailer(port), { to })).error?.replace(/^\S+ /, "");
+  const partly = "the message was accepted for 1 of 2 recipients";
+  assert.equal(await errorOf(`ops@example.com, ${MISTYPED[0]}`), `${partly}; not a valid address: "a\\u{200b}@example.com"`);
+  assert.equal(await errorOf(".a@example.com"), "payload.to has no valid address");
+});
+
+test("Nodemailer's own refusal of the sender names the setting", async () => {
+  const { port } = await mailServer();
+  const executor = emailExecutor({ server: { host, port, isSecure: false, tls: "never" }, from: { name: "", address: ".a@example.com" } });
+  assert.match((await send(executor, { to: "ops@example.com" })).error ?? "", /email\.from isn't a valid address$/);
+});
+
+test("a new job can't have such an address, but can have an odd one that works", () => {
+  const executor = mailer(1);
+  for (const to of MISTYPED) assert.throws(() => executor.validate({ to }), /payload\.to: ".*" isn't an address/);
+  executor.validate({ to: ["a..b.@example.com", "\u0645\u200c\u06cc@b\u00fccher.example"] });
+});
+
 test("a silent server can't hold an attempt beyond its timeout", async () => {
   const silent = net.createServer((socket) => void socket.on("error", () => undefined)).listen(0, host);
   await new Promise((resolve) => silent.once("listening", resolve));

@@ -55,6 +55,11 @@ const NO_TLS_FOR_LOGIN =
   "the server refused STARTTLS, so the login wasn't sent: use a port with TLS, or set ?tls=never in email.url to send it unencrypted";
 const TOKEN_REJECTED = "the server rejected the access token: check email.oauth_scope, and that the client may send as email.oauth_user";
 
+/** Nodemailer refuses some addresses without asking the server, and would refuse them again. */
+export function isInvalidAddress({ code, command }: MailFailure): boolean {
+  return code === "EENVELOPE" && command === "API";
+}
+
 /** `endpoint` is the server's host and port. */
 export function mailFailureText(error: unknown, endpoint: string, login?: Login): string {
   if (!(error instanceof Error)) return `${endpoint}: the message could not be sent`;
@@ -89,6 +94,7 @@ function causeIn({ responseCode = 0, response = "", command = "" }: MailFailure)
 }
 
 function describeCode(code: string, originalCode: string, command: string, error: Error): string {
+  if (isInvalidAddress(error)) return "rejectedErrors" in error ? "payload.to has no valid address" : "email.from isn't a valid address";
   if (command === "MAIL FROM") return "the server rejected the sender: check email.from";
   if (command === "RCPT TO") return "the server rejected the recipients in payload.to";
   if (code === "ESOCKET" || originalCode !== code) {

@@ -12,7 +12,7 @@ import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, succeeded, type Executor } from "../executor.ts";
-import { buildEmail, parseEmail } from "./message.ts";
+import { buildEmail, checkEmail } from "./message.ts";
 
 export type InboxSettings = { readonly folder: string; readonly from: MailAddress };
 
@@ -84,7 +84,7 @@ export function inboxExecutor({ folder, from }: InboxSettings, system: Pick<Syst
   const inbox = new Inbox(folder);
   return {
     type: "email",
-    validate: (payload) => void parseEmail(payload),
+    validate: checkEmail,
     run(context) {
       const { to, subject, text } = buildEmail(context, from);
       try {

@@ -2,7 +2,7 @@
 // - A payload can't inject headers: the subject is one line, and addresses are validated.
 // - All attempts of an execution use the same Message-ID, so duplicates can be recognized.
 
-import { parseMailAddress, splitMailAddresses, type MailAddress } from "../../base/mailaddress.ts";
+import { isSendable, parseMailAddress, splitMailAddresses, type MailAddress } from "../../base/mailaddress.ts";
 import { formatInstant } from "../../base/time.ts";
 import { limits } from "../../limits.ts";
 import type { RunContext } from "../executor.ts";
@@ -25,6 +25,12 @@ export function parseEmail(payload: unknown): Email {
   return { to: parseRecipients(to), subject: line, text: text === undefined ? undefined : textOf(text, "payload.text") };
 }
 
+/** For a job that is being added or changed. */
+export function checkEmail(payload: unknown): void {
+  const wrong = parseEmail(payload).to.find((each) => !isSendable(each));
+  if (wrong !== undefined) refuseAddress(wrong.address);
+}
+
 function parseRecipients(value: unknown): MailAddress[] {
   const given: readonly unknown[] = Array.isArray(value) ? value : splitMailAddresses(textOf(value ?? "", "payload.to"));
   if (given.length === 0 || given.length > limits.emailRecipientsMax) {
@@ -36,8 +42,13 @@ function parseRecipients(value: unknown): MailAddress[] {
   });
 }
 
+/** Shows the characters that can't be seen, since one may be what is wrong. */
+export function quotedAddress(text: string): string {
+  return JSON.stringify(text).replaceAll(/\p{Cf}/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`);
+}
+
 function refuseAddress(text: string): never {
-  throw unprocessable("payload.to", `${JSON.stringify(text)} isn't an address like "ops@example.com" or "Ops <ops@example.com>"`);
+  throw unprocessable("payload.to", `${quotedAddress(text)} isn't an address like "ops@example.com" or "Ops <ops@example.com>"`);
 }
 
 /** Builds an execution's message. `from` supplies the domain of its Message-ID. */
