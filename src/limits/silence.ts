@@ -35,4 +35,6 @@ export const silenceLimits = {
   /** If a member hasn't accepted a worker's connection after this long, the worker dials the next one too. */
   nextDialMs: 1_500,
   dialsMax: 6,
+  /** Connections aren't used again once nothing was sent or answered for this long, by the wall clock. */
+  quietMaxMs: 30_000,
 } as const;

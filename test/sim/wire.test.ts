@@ -50,7 +50,7 @@ class WireScene {
     const open = (): Transport => (usesStreams ? withStreams(httpTransport(undefined), undefined, system) : httpTransport(undefined));
     let running = CLIENTS;
     const clients = Array.from({ length: CLIENTS }, async () => {
-      const transport = renewable(open, new Map());
+      const transport = renewable(open, new Map(), system);
       await history.callInTurn(history.connect("http://member", "token", transport), CALLS_EACH).finally(() => running--);
       await transport.close();
     });

@@ -4,6 +4,7 @@ import json
 import os
 import pickle
 import tempfile
+import time
 import unittest
 from datetime import datetime, timedelta, timezone
 from itertools import islice
@@ -125,6 +126,15 @@ class ClientTest(unittest.TestCase):
                 self.assertRaises(pawl.Rejected, client.auth.me)
                 file.write_text("new\n")
                 self.assertEqual(client.auth.me(), {})
+
+    def test_a_connection_is_not_trusted_after_the_machine_has_slept(self):
+        server = scripted(self, (200, {}))
+        client = pawl.Client(server.url, token="t")
+        for slept in 0, 1, 45:
+            with mock.patch("time.time", return_value=time.time() + slept):
+                client.auth.me()
+        first, second, third = (each.port for each in server.requests)
+        self.assertEqual((first == second, second == third), (True, False))
 
     def test_a_forked_process_opens_its_own_connection(self):
         server = scripted(self, (200, {}))

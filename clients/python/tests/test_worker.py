@@ -9,6 +9,7 @@ import os
 import signal
 import sys
 import threading
+import time
 import unittest
 from queue import Empty, SimpleQueue
 from unittest import mock
@@ -137,6 +138,12 @@ class WorkerTest(unittest.TestCase):
             self.assertEqual(self.outcomes(2), {"1": "declined", "2": None})
             self.worker.stop()
             self.thread.join(60)
+
+    def test_an_attempt_is_handed_back_if_the_machine_has_slept_since_it_came(self):
+        real_time, slept = time.time, []
+        with mock.patch("time.time", lambda: real_time() + sum(slept)):
+            self.start(lambda _: slept.append(3600), {"attempts": [attempt(1), attempt(2)], "valid_for_ms": 600_000}, concurrency=1, prefetch=1)
+            self.assertEqual(self.outcomes(2), {"1": None, "2": "declined"})
 
     def test_an_attempt_waits_for_a_thread_only_while_its_answer_is_valid(self):
         answers = {"attempts": [attempt(1)]}, {"attempts": [attempt(2)], "valid_for_ms": 100}

@@ -20,6 +20,7 @@ from ._caller import UNSET, to_json
 from ._errors import Rejected
 from ._job import Duration, to_timedelta
 from ._log import log
+from ._moments import Moment
 from ._steps import LARGE_VALUE_MAX_BYTES, Answered, StepStore, enclosing, run_now, stored_steps, unreached_warning
 from ._workflow import ReceivedSignal, WorkflowSteps
 
@@ -165,6 +166,7 @@ class Attempt:
         self._token: str = sent["token"]
         self._heartbeat_seconds: float = sent.get("heartbeat_timeout_ms", float("inf")) / 1000
         self._start_by = start_by
+        self._received = Moment()
         # Pawl's clock runs while it waits here, and a timeout would use up a retry.
         self._hand_back_at = min(start_by, self.deadline - sent["timeout_ms"] / 2000)
         self._has_begun = self._is_withdrawn = False
@@ -378,7 +380,7 @@ class Attempt:
     def _begin(self) -> bool:
         """After `_start_by`, another worker may have it. Ask just before the handler is called: the process can freeze at any time."""
         with self._lock:
-            self._has_begun = self._reason is None and time.monotonic() < self._start_by
+            self._has_begun = self._reason is None and self._received.monotonic + self._received.age() < self._start_by
             return self._has_begun
 
     def _withdraw(self) -> bool:

@@ -16,14 +16,15 @@ from contextlib import suppress
 from typing import Any, NamedTuple, TypeVar
 
 from ._errors import Rejected
+from ._moments import Moment
 from ._settings import Server, Tls
 
 T = TypeVar("T")
 
 CONNECT_SECONDS = 5.0
 TICK_SECONDS = 0.25
-# Nodes close a connection after 72 idle seconds, and many proxies after 60.
-IDLE_SECONDS = 50.0
+# Nodes close a connection after 72 idle seconds, and many proxies after 60. A router may forget one sooner, without a word.
+IDLE_SECONDS = 30.0
 IDLE_CONNECTIONS_MAX = 16
 RESPONSE_MAX_BYTES = 64 * 1024 * 1024
 PIECE_BYTES = 64 * 1024
@@ -32,7 +33,7 @@ NETWORK_ERRORS = (OSError, http.client.HTTPException)
 
 #: Called now and then while a request waits. It returns the seconds until the next call, or raises to end the request.
 Tick = Callable[[], float]
-_Idle = tuple[http.client.HTTPConnection, int, float]
+_Idle = tuple[http.client.HTTPConnection, int, Moment]
 
 
 class Alternative(NamedTuple):
@@ -97,7 +98,7 @@ class Connections:
         """Returns an open connection. If this fails, nothing was sent."""
         while (idle := self._pop()) is not None:
             connection, pid, since = idle
-            is_recent = since >= self.address.renewed_at and time.monotonic() - since < IDLE_SECONDS
+            is_recent = since.monotonic >= self.address.renewed_at and since.age() < IDLE_SECONDS
             if pid == os.getpid() and is_recent and not _was_closed(connection):
                 break
             connection.close()
@@ -129,7 +130,7 @@ class Connections:
         if connection.sock is None or len(self._idle) >= IDLE_CONNECTIONS_MAX or self._check_began <= self.address.closed_at:
             connection.close()
         else:
-            self._idle.append((connection, os.getpid(), time.monotonic()))
+            self._idle.append((connection, os.getpid(), Moment()))
 
     def hang_up(self) -> None:
         if self._taken_last is not None:

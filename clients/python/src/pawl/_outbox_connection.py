@@ -11,6 +11,8 @@ from concurrent.futures import Future, wait
 from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
 
+from ._moments import Moment
+
 T = TypeVar("T")
 
 # The lock is renewed this often. The database frees it after LOCK_SECONDS of silence, before another sender's query gives up.
@@ -29,7 +31,7 @@ class SenderConnection:
         self._connect = connect
         self._stopped = stopped
         self._connection: Any = None
-        self._heard_at = 0.0
+        self._heard = Moment()
         self._requests: SimpleQueue[tuple[Callable[[Any], Any], Future[Any]] | None] = SimpleQueue()
         self._thread = threading.Thread(target=self._serve, name="pawl-outbox", daemon=True)
         self._is_inline = False
@@ -54,7 +56,7 @@ class SenderConnection:
 
     def check_lock(self) -> None:
         """Raises if the lock has expired, as it does while this process is frozen. Any thread can call it."""
-        if self.holds_lock and not self._is_inline and time.monotonic() - self._heard_at > 2 * RENEW_SECONDS:
+        if self.holds_lock and not self._is_inline and self._heard.age() > 2 * RENEW_SECONDS:
             self.run(_ping)
 
     def close(self) -> None:
@@ -71,7 +73,7 @@ class SenderConnection:
                 if self._connection is None:
                     self._connection = self._connect()
                 reply.set_result(work(self._connection))
-                self._heard_at = time.monotonic()
+                self._heard = Moment()
             except Exception as error:
                 reply.set_exception(error)
         with contextlib.suppress(Exception):

@@ -16,6 +16,7 @@ from ._caller import TRANSIENT, Call, Caller, backoff, read_json, to_json
 from ._errors import PawlError, refuses_contents
 from ._ledger import REPORTS_MAX, Ledger
 from ._log import log
+from ._moments import Moment
 
 TICK_SECONDS = 0.2
 WAIT_MAX_SECONDS = 20.0
@@ -109,11 +110,11 @@ class Session:
             self._mailbox.put(error)
 
     def _poll(self) -> None:
-        sent_at = 0.0
+        sent = Moment()
 
         def request() -> bytes:
-            nonlocal sent_at
-            sent_at = time.monotonic()
+            nonlocal sent
+            sent = Moment()
             fields = self._fields()
             self._polled_leaving = fields["leaving"]
             running = [{"token": token} for token in self._ledger.cancellable()]
@@ -121,7 +122,8 @@ class Session:
             return to_json({**fields, "running": running, "wait": f"{round(self._wait * 1000) if self._is_reachable else 0}ms"})
 
         while (answer := self._call(self._poller, request, self._wait + self._margin)) is not None:
-            self._ledger.take(answer["attempts"], int(answer["newest"]), sent_at + answer.get("valid_for_ms", float("inf")) / 1000)
+            start_by = time.monotonic() - sent.age() + answer.get("valid_for_ms", float("inf")) / 1000
+            self._ledger.take(answer["attempts"], int(answer["newest"]), start_by)
             self._ledger.cancel(answer["cancel"], answer.get("timed_out", []))
             if answer["leave"] and self._ledger.is_leaving:
                 self._mailbox.put("left")
