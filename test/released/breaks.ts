@@ -19,4 +19,5 @@ export const breaks: readonly Break[] = [
   { step: "max_state_version", edit: { file: "docs/upgrades.md", was: "max_state_version=7", now: "max_state_version=8" } },
   { step: "Each attempt begins in the context in which its worker began" },
   { step: "A process that has doubled" },
+  { step: "whose address begins with a dot" },
 ];
