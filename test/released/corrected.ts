@@ -32,7 +32,7 @@ export const corrected: readonly Corrected[] = [
     version: 2, call: "data of a node, its records", at: ["alerts", id, "error"], now: "<error>",
     why: "an alert showed no error while its message was stuck, here in a paused queue",
   })),
-  ...[5, 6, 7].flatMap((version) => ["/apply/early", "/apply/late"].map((path) => ({
+  ...[5, 6, 7, 8].flatMap((version) => ["/apply/early", "/apply/late"].map((path) => ({
     version, call: "data of a node, what version 3 added", at: [path, "state_version"], now: undefined,
     why: "the state version rises soon after an upgrade, so it isn't compared",
   }))),
