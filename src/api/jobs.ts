@@ -205,7 +205,7 @@ async function submitInMode(
   const { indexOf, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
   if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: refusal.field });
   const body = presentAccepted(jobId, mode, existing?.[0], indexOf(0));
-  return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-indexOf(0)": String(indexOf(0)) }, body };
+  return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-index": String(indexOf(0)) }, body };
 }
 
 /**
