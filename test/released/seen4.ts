@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { Pawl, root } from "../support/processes.ts";
+import { Pawl } from "../support/processes.ts";
 import { fakeClockEnv, type DatedNode } from "./dated.ts";
 import { reopenedAtMs } from "./fill.ts";
 import type { Age } from "./fill2.ts";
@@ -63,9 +63,7 @@ export async function readV4(node: DatedNode): Promise<Row> {
 /** Restores the newest backup in the folder `backups` into `node`, which has no data yet, and starts it. */
 export async function restore(node: DatedNode, backups: string): Promise<void> {
   const folder = dirname(node.dataDir);
-  const source = [join(folder, backups, "latest"), "--cluster-key", join(folder, ids.alone, "cluster.key")];
-  // The releases that record this data have no --running.
-  if (node.build === root) source.push("--running");
+  const source = [join(folder, backups, "latest"), "--running", "--cluster-key", join(folder, ids.alone, "cluster.key")];
   const command = new Pawl(["restore", ...source, "--config", node.configFile, "--json"], fakeClockEnv(reopenedAtMs), node.build);
   assert.equal((await command.ended).code, 0, command.stderr);
   await node.start(reopenedAtMs + WAIT_MAX_MS);
