@@ -50,13 +50,13 @@ export const operationLimits = {
   /** The same for the records of passed due times that go before it. The jobs that get none are left to the next step. */
   stepRecordsMaxBytes: 16_384,
   /**
-   * How long the leader may scan jobs in one turn of the event loop. While other work is waiting, it then rests for `operationRestTimes`
-   * times as long as that scan or step took.
+   * How long the leader may scan jobs in one turn of the event loop. It then rests for up to `operationRestTimes` times as long as
+   * that scan or step took (cluster/upkeep/rest.ts).
    */
   operationSliceMs: 1.5,
   operationRestTimes: 8,
   operationRestMaxMs: 100,
-  /** A follower that lacks more entries than this counts as waiting work. */
+  /** A follower that lacks more entries than this makes operations rest in full. */
   operationLagEntries: 64,
   operationStepsPerSecond: 10,
   /** If a rate-limited operation falls behind, it may catch up by at most this much. */

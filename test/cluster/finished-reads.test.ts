@@ -267,6 +267,18 @@ test("ten times the finished jobs cost a count, a label's runs and a completion 
   assert.equal(await rowsRead(2_000), await rowsRead(200));
 });
 
+test("the rarest label finds finished jobs, wherever it stands in the filter", async (t) => {
+  const play = new Play(6, new Machine({ ...smallCapacity, segmentJobs: 1_024 }));
+  for (let user = 0; user < 600; user++) play.finish(`mail-${user}`, { labels: { campaign: "c", user: String(user) } });
+  play.bury(10);
+  const reads = t.mock.method(play.machine.state.bodies, "body").mock;
+  const filter = { label: { key: "campaign", value: "c" }, moreLabels: [{ key: "user", value: "7" }] };
+  const [listed] = await play.ask({ kind: "jobs", filter, limit: 20 });
+  const [counted] = await play.ask({ kind: "job_counts", filter, byStatus: "all" });
+  assert.deepEqual([listed?.page.items.map(({ jobId }) => jobId), counted?.counts.total], [["mail-7"], 1]);
+  assert.ok(reads.callCount() < 20, `${reads.callCount()} bodies`);
+});
+
 test("H55: jobs that were archived out of order, or ended at once, are paged in the order of their ends", async () => {
   const play = new Play(6);
   const ids = Array.from({ length: 24 }, (_, turn) => `job-${(7 * turn) % 24}`);

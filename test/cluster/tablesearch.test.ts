@@ -7,6 +7,7 @@ import { Queries } from "../../src/cluster/answers/queries.ts";
 import { specBytes } from "../../src/definition/stored.ts";
 import type { JobFilter, JobView } from "../../src/jobs/views.ts";
 import { endings } from "../../src/jobs/history.ts";
+import { JobScan } from "../../src/jobs/views/jobscan.ts";
 import { realSystem, type System } from "../../src/system.ts";
 import { everySecond, fieldsOf, HOUR, Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
@@ -119,6 +120,37 @@ test("a search matches a full scan, whatever changed since the last one", async 
     }
   });
   await fc.assert(property, { numRuns: 10 });
+});
+
+test("every label rules out parts of the table, in any order", async (t) => {
+  const machine = new Machine({ jobsMax: 4_096, liveMax: 100 });
+  const labelsOf = (user: number) => ({ labels: { campaign: "c", user: String(user) } });
+  for (let user = 0; user < 4_000; user++) machine.create(`mail-${user}`, spec(everySecond, {}, labelsOf(user)), NOON + HOUR);
+  const [queries, campaign] = [queriesOf(machine, realSystem), { key: "campaign", value: "c" }];
+  await search(queries, { label: { key: "user", value: "0" } });
+  const reads = t.mock.method(machine.cold, "get").mock;
+  for (const [label, ...moreLabels] of [
+    [{ key: "user", value: "7" }, campaign],
+    [campaign, { key: "user", value: "8" }],
+  ]) {
+    reads.resetCalls();
+    assert.equal((await search(queries, { label, moreLabels })).length, 1);
+    assert.ok(reads.callCount() < 1_000, `${reads.callCount()} reads`);
+  }
+});
+
+test("a search among many queues finds its queue's jobs while classes come and go", async () => {
+  const machine = new Machine({ jobsMax: 2_000, liveMax: 100 });
+  const add = (jobId: string, queue: string): unknown => machine.create(jobId, spec(everySecond, { queue }), NOON + HOUR);
+  for (let number = 0; number < 1_500; number++) add(`job-${number}`, `queue-${number % 700}`);
+  const scan = new JobScan(machine.state, { queue: "queue-5" });
+  const found = (): number[] => Array.from({ length: 1_500 }, (_, at) => at + 1).filter((job) => scan.next(job, job + 1) === job);
+  assert.deepEqual(found(), [6, 706, 1_406]);
+  for (const jobId of ["job-5", "job-705", "job-1405"]) {
+    machine.one({ kind: "cancel", key: undefined, ref: machine.ref(jobId), cancelRunning: false, jobId });
+  }
+  add("heir", "another");
+  assert.deepEqual(found(), []);
 });
 
 test("a search doesn't reread a part's definitions until one of them is written", async () => {

@@ -20,6 +20,7 @@ export type Meter = { nowMs(): number; read(row: Uint8Array): void; send(answer:
 /** Later turns of a long read or operation only repeat the first ones. */
 const STEPS_MAX = 8;
 const PLANS = 3;
+const IDLE = { isQuiet: true, idleMs: 0 };
 const TURNS_MAX = 20_000;
 
 function questionsAbout({ filter, select, more = [] }: WorstInput, nowMs: number): StateQuery[] {
@@ -165,8 +166,8 @@ export class Turns {
       await this.turn(`${name}, withheld`, () => planner.plan(machine.clockMs, 0, limits.entryItemsMin));
     }
     for (let [steps, turns] = [0, 0]; steps < STEPS_MAX && turns < TURNS_MAX && cluster.of(number).endedAtMs === 0; turns++) {
-      await this.turn(name, () => (this.goOn(), runner.tick(this.nowMs, machine.clockMs, true)));
-      if (runner.nextWakeMs(this.nowMs, true) > this.nowMs + 1 && !runner.isReady) break;
+      await this.turn(name, () => (this.goOn(), runner.tick(this.nowMs, machine.clockMs, IDLE)));
+      if (runner.nextWakeMs(this.nowMs, IDLE) > this.nowMs + 1 && !runner.isReady) break;
       if (!runner.isReady) continue;
       let commands: ReturnType<OperationRunner["take"]> = [];
       await this.turn(name, () => (commands = runner.take(machine.clockMs, Number.NEGATIVE_INFINITY)));

@@ -62,8 +62,8 @@ export const operating: readonly Mutant[] = [
   }),
   mutant("H22n", "an operation never rests", steps, {
     file: "src/cluster/upkeep/operations.ts",
-    find: "isQuiet ? this.settledAtMs : this.restsUntilMs",
-    put: "this.settledAtMs",
+    find: "    if (nowMs < this.rest.endsAtMs(nowMs, load)) return;\n",
+    put: "",
   }),
   mutant("H22j", "a cancelled group's items start", "test/sim/stops.test.ts", {
     file: "src/cluster/leading/entry-writer.ts",

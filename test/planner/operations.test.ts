@@ -350,13 +350,23 @@ test("what is left of an operation doesn't reveal how many jobs other namespaces
   assert.deepEqual([await leftFor(), await leftFor(["ours"])], [9, 2]);
 });
 
+/** Within each tick, every reading of this clock finds that a slice has passed. */
+function hurried(cluster: Cluster): { monotonicMs(): number } {
+  let [tickMs, readings] = [0, 0];
+  return {
+    monotonicMs() {
+      if (tickMs !== cluster.nowMs) [tickMs, readings] = [cluster.nowMs, 0];
+      return tickMs + readings++ * limits.operationSliceMs;
+    },
+  };
+}
+
 test("a slice ends on time when the matching jobs are far apart", () => {
   const cluster = new Cluster();
   addJobs(cluster, 1_000, (at) => ({ paused: at % 100 === 0 }));
   const { state } = cluster.machine;
   const number = cluster.begin({ action: "resume", select: { status: "paused" } });
-  // This clock runs ahead, so the runner always finds that its time slice has already expired.
-  const late = { monotonicMs: () => cluster.nowMs + limits.operationSliceMs };
+  const late = hurried(cluster);
   cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
   for (const nowMs of [0, limits.operationWaitMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);
   cluster.apply(cluster.take());
@@ -368,7 +378,7 @@ test("two operations both finish, although neither finds a step's jobs within on
   addJobs(cluster, 1_000, (at) => ({ paused: true, labels: { half: String(at % 2) } }));
   const { state } = cluster.machine;
   const numbers = ["0", "1"].map((half) => cluster.begin({ action: "resume", select: { labels: { half } } }));
-  const late = { monotonicMs: () => cluster.nowMs + limits.operationSliceMs };
+  const late = hurried(cluster);
   cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
   for (const number of numbers) assert.equal((await cluster.finish(number)).done, 500);
 });
@@ -457,16 +467,20 @@ test("H22k: a resume waits for an earlier pause that may have the same jobs, and
   assert.deepEqual([cluster.of(pause).done, cluster.paused().length], [50, 0]);
 });
 
-test("H22n: an operation rests after a step only while other work is waiting", async () => {
-  const cluster = new Cluster();
-  addJobs(cluster, 3 * limits.cancelledPerStepMax);
-  cluster.begin({ action: "cancel", select: {} });
-  const { runner } = cluster;
-  cluster.apply((await cluster.step()) ?? assert.fail());
-  const nowMs = cluster.nowMs + 1;
-  assert.deepEqual([runner.nextWakeMs(nowMs) > nowMs, runner.nextWakeMs(nowMs, true) > nowMs], [true, false]);
-  runner.tick(nowMs, NOON);
-  assert.equal(runner.isReady, false);
-  runner.tick(nowMs, NOON, true);
-  assert.equal(runner.isReady, true);
+test("H22n: an operation rests after a step for as long as other work requires", async () => {
+  /** The step takes a millisecond. From then on, the core is idle for this share of its time. */
+  const restMs = async (idleShare: number | undefined, isQuiet = false): Promise<number> => {
+    const cluster = new Cluster();
+    addJobs(cluster, 2 * limits.cancelledPerStepMax);
+    cluster.begin({ action: "cancel", select: {} });
+    cluster.apply((await cluster.step()) ?? assert.fail());
+    for (let ms = 0; ; ms += 0.25) {
+      const load = { isQuiet, idleMs: idleShare === undefined ? undefined : ms * idleShare };
+      const wakeMs = cluster.runner.nextWakeMs(cluster.nowMs + ms, load);
+      cluster.runner.tick(cluster.nowMs + ms, NOON, load);
+      assert.equal(cluster.runner.isReady, wakeMs <= cluster.nowMs + ms);
+      if (cluster.runner.isReady) return ms;
+    }
+  };
+  assert.deepEqual([await restMs(1, true), await restMs(1), await restMs(0.25), await restMs(0), await restMs(undefined)], [0, 1, 4, 8, 8]);
 });

@@ -1,5 +1,5 @@
 // The leader's side of bulk operations: selects the jobs for each step and paces the steps. Progress is replicated.
-// (P1) Operations take turns, one short slice or step at a time. They rest after each for as long as other work is waiting, so even an
+// (P1) Operations take turns, one short slice or step at a time. They rest after each as other work requires (rest.ts), so even an
 //      operation on ten million jobs hardly delays other runs.
 // (P2) A lost step is harmless, because the operation's row records where to resume.
 // The initiator's current permissions apply: jobs that they can't see are skipped, and jobs that they can't change count as refused.
@@ -31,6 +31,7 @@ import { StoppedJobs } from "../answers/search/stopped-jobs.ts";
 import { afterAction } from "../../jobs/schedules/breaks.ts";
 import { hasRunRoomIn, rowsUsedBy } from "../../jobs/run-room.ts";
 import { bytesPerEntry, jobsPerEntry, type DiskPace } from "./reclaimer.ts";
+import { OVERLOADED, Rest, type Load } from "./rest.ts";
 import { jobsPerStep, shareOfDefinition, shareOfStep } from "./step-size.ts";
 
 /** `jobs` lists the step's jobs. They are checked again when the step is proposed, because some may be due by then. */
@@ -79,8 +80,7 @@ export class OperationRunner {
   private letterRows: number = limits.cancelledPerStepMax;
   /** The operation that ran last. */
   private last = 0;
-  private restsUntilMs = 0;
-  private settledAtMs = Number.NEGATIVE_INFINITY;
+  private rest = new Rest(0, 0);
   private lookedMs = 0;
   /** The time at which each rate-limited or blocked operation may continue. */
   private readonly waits = new Map<number, number>();
@@ -112,7 +112,7 @@ export class OperationRunner {
     return this.state.operations.running === 0 && this.waits.size + this.movedBytes.size === 0;
   }
 
-  nextWakeMs(nowMs: number, isQuiet = false): number {
+  nextWakeMs(nowMs: number, load: Load = OVERLOADED): number {
     const { operations } = this.state;
     if (operations.running === 0 || this.lot !== undefined) return Number.POSITIVE_INFINITY;
     if (this.isReading) return nowMs + READING_MS;
@@ -120,27 +120,27 @@ export class OperationRunner {
     for (const { number, endedAtMs } of operations.rows.values()) {
       if (endedAtMs === 0) atMs = Math.min(atMs, this.waits.get(number) ?? 0);
     }
-    return isQuiet ? atMs : Math.max(atMs, this.restsUntilMs);
+    return Math.max(atMs, this.rest.endsAtMs(nowMs, load));
   }
 
-  /** Called on every leader tick while the clock is trusted. `clockMs` is the cluster's time. `isQuiet` ends a rest (P1). */
-  tick(nowMs: number, clockMs: number, isQuiet = false): void {
+  /** Called on every leader tick while the clock is trusted. `clockMs` is the cluster's time. */
+  tick(nowMs: number, clockMs: number, load: Load = OVERLOADED): void {
     this.forgetEnded();
     if (this.state.operations.running === 0 || this.lot !== undefined || this.isReading) return;
-    // The requests that arrived while a step was applied are read only after that turn, so it can't tell whether it is quiet.
-    if (nowMs < (isQuiet ? this.settledAtMs : this.restsUntilMs)) return;
+    if (nowMs < this.rest.endsAtMs(nowMs, load)) return;
     const operation = this.nextOne(nowMs);
     if (operation === undefined) return;
     this.last = operation.number;
     this.computedAtMs = this.gathered === undefined ? clockMs : Math.max(this.computedAtMs, clockMs);
+    const beganMs = this.system.monotonicMs();
     const lot = unlessMissing(() => this.lotOf(operation, nowMs, clockMs));
     // A search for an error text needs a record that this node has yet to fetch (H48).
     if (lot === "missing") {
       this.gathered = undefined;
       this.waits.set(operation.number, nowMs + limits.historyAskMs);
     } else this.lot = lot;
-    this.lookedMs = this.system.monotonicMs() - nowMs;
-    this.restsUntilMs = nowMs + this.lookedMs + pauseAfterMs(this.lookedMs);
+    this.lookedMs = this.system.monotonicMs() - beganMs;
+    this.rest = new Rest(beganMs + this.lookedMs, this.lookedMs);
   }
 
   /** Removes ended operations from `waits`. This also covers cancelled operations, which end without a final step. */
@@ -202,8 +202,7 @@ export class OperationRunner {
     this.isSent = false;
     if (lot === undefined) return;
     const nowMs = this.system.monotonicMs();
-    this.settledAtMs = nowMs;
-    this.restsUntilMs = nowMs + pauseAfterMs(this.lookedMs + appliedInMs);
+    this.rest = new Rest(nowMs, this.lookedMs + appliedInMs);
     const { number } = lot.command;
     const operation = state.operations.rows.get(number);
     if (operation?.endedAtMs === 0 && operation.rate !== undefined) {
@@ -265,7 +264,7 @@ export class OperationRunner {
     const max = Math.min(this.mostOf(operation), fitting);
     const selector = new JobSelector(this.state, operation, initiator.rights, this.allowance);
     const gathering = { operation, partial, selector, max };
-    const isOver = this.gather(gathering, nowMs + limits.operationSliceMs, clockMs);
+    const isOver = this.gather(gathering, this.system.monotonicMs() + limits.operationSliceMs, clockMs);
     const { runs, jobs, next, sinceMs } = partial;
     const waitsMs = runs.count === 0 ? limits.operationQuietMs : limits.operationWaitMs;
     this.gathered = partial;
@@ -430,11 +429,6 @@ function isCrowded(state: State, { select, backfill }: OperationRow): boolean {
   if ((space ?? select.namespace) === undefined) return true;
   const own = space === undefined ? 0 : rowsUsedBy(state, space);
   return !hasRunRoomIn(state, space, own + 1);
-}
-
-/** Returns how long to pause after a step. The pause is capped, because on a busy machine every step appears slow. */
-function pauseAfterMs(tookMs: number): number {
-  return Math.min(limits.operationRestMaxMs, tookMs * limits.operationRestTimes);
 }
 
 // Keeps a pause and a resume of the same jobs in the order in which they were accepted (H22k).
