@@ -19,6 +19,7 @@ import { benchLogins } from "./logins.ts";
 import { benchLoop } from "./loop.ts";
 import { benchOperations } from "./operations.ts";
 import { benchPython } from "./python.ts";
+import { benchTurns } from "./turns.ts";
 import { benchQueues } from "./queues.ts";
 import { benchRecovery } from "./recovery.ts";
 import { benchGrown, benchScale } from "./scale.ts";
@@ -70,6 +71,7 @@ export const benches: readonly Bench[] = [
   { name: "apply", about: "100,000 jobs planned by `pawl apply`", run: benchApply },
   { name: "tenfold", about: "everyday operations at a usual size and at ten times that", run: benchTenfold },
   { name: "logins", about: "wrong passwords while jobs run", run: benchLogins },
+  { name: "turns", about: "the longest turn of each thread under the costliest inputs", run: benchTurns },
   { name: "workers", about: "idle, vanishing and busy workers", run: benchWorkers },
   { name: "python", about: "no-ops run by one Python process", run: benchPython },
   { name: "aged", about: "five million finished jobs of 1 KB, and 200,000 dead letters", run: benchAged },

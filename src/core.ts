@@ -1,6 +1,7 @@
 // Owns: the core thread of a node: real disk, real links and the port to the face around one host (src/cluster/host.ts). User code and
 // hostile HTTP traffic are on the face's thread and cannot delay a heartbeat here.
 
+import { serialize } from "node:v8";
 import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
 import { buffersToMove } from "./cluster/workers/call-replies.ts";
@@ -86,9 +87,14 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
 
 const busy = new BusyTime(realSystem);
 
+function withJobsPacked(message: CoreToFace): CoreToFace {
+  const hasJobs = message.kind === "answered" && (message.answered?.answer.kind === "job" || message.answered?.answer.kind === "jobs");
+  return hasJobs ? { kind: "answered", id: message.id, packed: new Uint8Array(serialize(message.answered)) } : message;
+}
+
 async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): Promise<void> {
   const post = (message: CoreToFace): void =>
-    port.postMessage(message, message.kind === "changed" ? buffersToMove(message.replies) : []);
+    port.postMessage(withJobsPacked(message), message.kind === "changed" ? buffersToMove(message.replies) : []);
   const log =
     (level: "info" | "warn") =>
     (fields: object, message: string): void =>

@@ -35,6 +35,7 @@ import type { BulkQuery } from "./schemas.ts";
 import { withKnownSecrets } from "./routes/secrets.ts";
 import type { CreateMode } from "../jobs/bulk.ts";
 import { fixedTimes, modeOf, type FixedTimes } from "./job-input/if-exists.ts";
+import { turnOf } from "./turns.ts";
 import { submitBatch, type BatchReply } from "./job-input/submit-batch.ts";
 import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/list-json.ts";
@@ -181,7 +182,7 @@ class ListOfJobs {
       if (this.lines > this.linesMax) return false;
       while (this.untold.length >= limits.bulkChunksInFlightMax) await this.untold[0];
       if (this.hasBroken || this.answer.destroyed) return true;
-      const parsed = readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed, fixed);
+      const parsed = await readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed, fixed, turnOf(backend, caller));
       const read = await withKnownSecrets(backend, parsed, chunk.bytes);
       // (B5)
       while ((read.hasFollowers || mayReplace(mode)) && this.untold.length > 0) await this.untold[0];

@@ -12,6 +12,7 @@ import { limits } from "../limits.ts";
 import type { Requester } from "./access/authentication.ts";
 import { checkMayMake, placed, scoped } from "./access/new-jobs.ts";
 import type { Backend } from "./backend.ts";
+import type { AskForTurn } from "./turns.ts";
 import type { BatchReply } from "./job-input/submit-batch.ts";
 import { submissionOf } from "./job-input/round-trip.ts";
 import { parseText } from "./json.ts";
@@ -45,13 +46,13 @@ const NEWLINE = 0x0a;
 const TEXT_BYTES = 32 * 1024;
 
 const checked = bodyCheck(newJob, "the line", submissionOf);
-/** One for all chunks, each of which is read in one go. */
-const writer = new BulkWriter();
+/** One serves all chunks that are read in one go. */
+let idleWriter: BulkWriter | undefined;
 
-export function readChunk(
+export async function readChunk(
   chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string, mode?: CreateMode, timed = asSent,
-  isFixed?: FixedTimes,
-): ReadChunk {
+  isFixed?: FixedTimes, turn?: AskForTurn,
+): Promise<ReadChunk> {
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);
   const lines = linesOf(bytes);
@@ -59,8 +60,12 @@ export function readChunk(
   const places: number[] = [];
   let hasFollowers = false;
   let hasTraces = false;
+  const writer = idleWriter ?? new BulkWriter();
+  idleWriter = undefined;
   writer.begin();
   for (let place = 0; place < lines.length; place++) {
+    const waiting = turn?.();
+    if (waiting !== undefined) await waiting;
     try {
       if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
       const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs, mode?.declaresType);
@@ -77,6 +82,7 @@ export function readChunk(
       refusals.set(place, error);
     }
   }
+  idleWriter = writer;
   return { firstLine, lastLine, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers, hasTraces };
 }
 

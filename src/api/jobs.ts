@@ -36,6 +36,7 @@ import { refuseCopy } from "./job-input/every-node.ts";
 import { scheduleInWords } from "../schedule/words.ts";
 import { BulkWriter, type CreateMode } from "../jobs/bulk.ts";
 import { fixedTimes, modeOf, restartOf, presentAccepted, specInMode } from "./job-input/if-exists.ts";
+import { turnOf } from "./turns.ts";
 import { submitBatch } from "./job-input/submit-batch.ts";
 import { jobFilterOf } from "./routes/list-filters.ts";
 import { erasureRoutes } from "./routes/erasures.ts";
@@ -94,7 +95,7 @@ function fixedRoutes(backend: Backend, system: System): readonly Route[] {
     route({
       method: "GET", path, permission: "jobs:read", reach: "list", change: false, isShared: true, summary: `Lists jobs. ${pagesSummary}`,
       query: jobsQuery, answers: { 200: answers.jobs },
-      handle: (call) => list(backend, system, call),
+      handle: (call) => list(backend, call),
     }),
   ];
 }
@@ -219,7 +220,7 @@ function nextRun(jobId: string, { schedule, paused }: JobSpec, nowMs: number): R
   return { "pawl-next-run": formatInstant(dueMs), "pawl-timezone": timezoneOf(schedule) };
 }
 
-async function list(backend: Backend, system: System, { query, url, origin, caller }: Call<unknown, JobsQuery>): Promise<Result> {
+async function list(backend: Backend, { query, url, origin, caller }: Call<unknown, JobsQuery>): Promise<Result> {
   const { sort } = query;
   if (sort && query.job_ids) throw new PawlError("invalid", "sort: can't be combined with job_ids", { field: "sort" });
   const hasPayloads = query.payload === true || query.details === true;
@@ -238,6 +239,7 @@ async function list(backend: Backend, system: System, { query, url, origin, call
     },
     query.consistency,
   );
-  const written = await writeList(answer.page.items, query.payload === true ? presentFor(caller) : presentListedJob, system);
+  const present = query.payload === true ? presentFor(caller) : presentListedJob;
+  const written = await writeList(answer.page.items, present, turnOf(backend, caller));
   return { ...written, headers: { ...headers, ...nextLink(url, answer.page.cursor) } };
 }

@@ -10,6 +10,7 @@ import { limits } from "../limits.ts";
 import { daysOffNote, EXAMPLE_ID, exampleNote, nextClockChange } from "../schedule/previewnotes.ts";
 import { compileSchedule, scheduleOfJob } from "../schedule/schedule.ts";
 import type { DueTimes, ScheduleSpec } from "../schedule/schedule.ts";
+import { turnOf, type AskForTurn } from "./turns.ts";
 import { previewRuns } from "../schedule/series.ts";
 import { hasHash } from "../schedule/spread.ts";
 import { scheduleInWords } from "../schedule/words.ts";
@@ -28,15 +29,14 @@ import { afterEndNote } from "./job-input/after-end.ts";
 const COUNT_DEFAULT = 5;
 
 export function previewRoutes(backend: Backend, system: System): readonly Route[] {
-  const slices = new Slices(system);
   return [
     route({
       method: "POST", path: `${PREFIX}/schedules/preview`, permission: "schedules:preview", reach: "any", change: false,
       summary: "Previews up to 1,000 schedules: their next times, and each in words. An invalid schedule gets an error in its place",
       body: preview, query: noQuery, answers: { 200: answers.previews },
-      handle: async ({ body }) => {
+      handle: async ({ body, caller }) => {
         const names = body.schedules.flatMap(({ calendar, when }) => calendar?.name ?? calendarsIn(when));
-        return previewAll(body, await daysOf(backend, names), system, slices);
+        return previewAll(body, await daysOf(backend, names), system, turnOf(backend, caller));
       },
     }),
   ];
@@ -47,28 +47,13 @@ function calendarsIn(phrase = ""): string[] {
   return /days\s+off\s+of\s+([\w.-]+)/i.exec(phrase)?.slice(1) ?? [];
 }
 
-/** Turns of the loop, one after the other to whoever waits. */
-class Slices {
-  private readonly system: System;
-  private last: Promise<void> = Promise.resolve();
-
-  constructor(system: System) {
-    this.system = system;
-  }
-
-  next(): Promise<void> {
-    this.last = this.last.then(() => new Promise((resolve) => this.system.soon(resolve)));
-    return this.last;
-  }
-}
-
-function previewAll({ schedules }: PreviewBody, days: DaysByName, system: System, slices: Slices): Result {
+function previewAll({ schedules }: PreviewBody, days: DaysByName, system: System, turn: AskForTurn): Result {
   const total = schedules.reduce((sum, { count }) => sum + (count ?? COUNT_DEFAULT), 0);
   if (total > limits.previewTotalMax) {
     const field = "schedules";
     throw new PawlError("too_large", `${field}: ${total} times requested; the limit is ${limits.previewTotalMax}`, { field });
   }
-  const pieces = inPieces(texts(schedules, days, system.wallMs()), system, slices);
+  const pieces = inPieces(texts(schedules, days, system.wallMs()), turn);
   const body = Readable.from(pieces, { objectMode: false, highWaterMark: limits.previewPieceChars });
   return { body, contentType: "application/json; charset=utf-8" };
 }
@@ -127,19 +112,16 @@ function clockChangeOf(spec: ScheduleSpec, schedule: DueTimes, afterMs: number):
 }
 
 /** Puts bits together, and lets other work in when a slice of time is over. */
-async function* inPieces(bits: Iterable<string>, system: System, slices: Slices): AsyncGenerator<string, void, undefined> {
+async function* inPieces(bits: Iterable<string>, turn: AskForTurn): AsyncGenerator<string, void, undefined> {
   let piece = "";
-  await slices.next();
-  let sliceEndMs = system.monotonicMs() + limits.readSliceMs;
+  await turn();
   for (const bit of bits) {
     piece += bit;
-    const isOver = system.monotonicMs() >= sliceEndMs;
-    if (!isOver && piece.length < limits.previewPieceChars) continue;
-    yield piece;
-    piece = "";
-    if (!isOver) continue;
-    await slices.next();
-    sliceEndMs = system.monotonicMs() + limits.readSliceMs;
+    if (piece.length >= limits.previewPieceChars) {
+      yield piece;
+      piece = "";
+    }
+    await turn();
   }
   yield piece;
 }

@@ -5,6 +5,7 @@ import { parseInstant } from "../base/time.ts";
 import type { Answer, Answered, ChangeOrigin, Consistency, Query } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { withPlainCursor, withSealedCursor } from "./access/sealing.ts";
+import { turnAfterQuery } from "./turns.ts";
 import type { Backend } from "./backend.ts";
 
 export type AnswerOf<Kind extends Answer["kind"]> = Extract<Answer, { readonly kind: Kind }>;
@@ -23,10 +24,14 @@ export async function read<Kind extends Answer["kind"]>(
   const { number, signal }: Exclude<Reader, string> = reader === "itself" ? {} : reader;
   const plain = withPlainCursor(backend, query);
   const answered = await backend.query(number === undefined ? plain : { ...plain, reader: number }, consistency, signal);
+  await turnAfterQuery(backend, number ?? ITSELF);
   const answer = withSealedCursor(backend, answered.answer);
   assert(answer.kind === plain.kind, `asked for ${plain.kind}, got ${answer.kind}`);
   return { answer: answer as AnswerOf<Kind>, headers: freshness(answered, consistency) };
 }
+
+/** No caller has this number. */
+const ITSELF = -2;
 
 function freshness(answered: Answered, consistency: Consistency): Readonly<Record<string, string>> {
   const index = { "pawl-applied-index": String(answered.appliedIndex) };

@@ -4,10 +4,13 @@ export type MailAddress = { readonly name: string; readonly address: string };
 
 const ADDRESS = /^[^\s\p{Cc}@<>(),;:\\"[\]]{1,64}@[\p{L}\p{N}](?:[\p{L}\p{N}.-]{0,252}[\p{L}\p{N}])?$/u;
 const NAMED = /^(?:"([^"\p{Cc}]*)"|([^"<>\p{Cc}]*))\s*<([^<>]*)>$/u;
-/** Matches commas outside quotes. */
-const SEPARATOR = /,(?=(?:[^"]*"[^"]*")*[^"]*$)/;
+/** Matches the text between commas outside quotes. */
+const PART = /(?:"[^"]*(?:"|$)|[^",])+/g;
+/** The longest line that a message's header can have. */
+const MAX_CHARS = 998;
 
 export function parseMailAddress(text: string): MailAddress | undefined {
+  if (text.length > MAX_CHARS) return undefined;
   const named = NAMED.exec(text.trim());
   const address = named?.[3] ?? text.trim();
   return ADDRESS.test(address) ? { name: (named?.[1] ?? named?.[2] ?? "").trim(), address } : undefined;
@@ -23,8 +26,5 @@ export function isSendable({ address }: MailAddress): boolean {
 }
 
 export function splitMailAddresses(text: string): string[] {
-  return text
-    .split(SEPARATOR)
-    .map((part) => part.trim())
-    .filter((part) => part !== "");
+  return (text.match(PART) ?? []).map((part) => part.trim()).filter((part) => part !== "");
 }

@@ -8,7 +8,7 @@ import { supports } from "../base/state-versions.ts";
 import type { Definition } from "./definition.ts";
 import { limits } from "../limits.ts";
 import type { WhenSpec } from "../definition/spec.ts";
-import { specFrom } from "../definition/stored.ts";
+import { withoutSamePayload, settingsFrom } from "../definition/stored.ts";
 
 export type AppliedBy = { readonly name: string; readonly commit?: string | undefined };
 
@@ -139,8 +139,8 @@ function pruneChanges(past: ChangeHistory): ChangeHistory {
 
 /** Returns the old schedule, or undefined if the new definition doesn't change it. */
 export function scheduleBefore(specJson: Uint8Array, next: Uint8Array): WhenSpec | undefined {
-  const { schedule } = specFrom(specJson);
-  return JSON.stringify(schedule) === JSON.stringify(specFrom(next).schedule) ? undefined : schedule;
+  const { schedule } = settingsFrom(specJson);
+  return JSON.stringify(schedule) === JSON.stringify(settingsFrom(next).schedule) ? undefined : schedule;
 }
 
 // Builds and applies the diffs that turn a stored spec back into its previous version. A diff holds only the changed part of each field's
@@ -159,7 +159,7 @@ function fieldTexts(specJson: Uint8Array): Map<string, string> {
 }
 
 export function undoOf(older: Uint8Array, newer: Uint8Array): Undo | undefined {
-  const [before, after] = [fieldTexts(older), fieldTexts(newer)];
+  const [before, after] = withoutSamePayload(older, newer).map(fieldTexts) as [Map<string, string>, Map<string, string>];
   const undo: FieldUndo[] = [];
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     const [from = "", to = ""] = [before.get(key), after.get(key)];

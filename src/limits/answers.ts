@@ -36,6 +36,10 @@ export const answerLimits = {
   forecastAheadJobs: 250_000,
   /** How long a query may run in one turn of the event loop, and how long it may spend on a whole page of results. */
   readSliceMs: 1.5,
+  /** Once a thread's turn has lasted this long, callers' work waits for the next. */
+  callersTurnMs: 8,
+  /** A body up to this size is parsed without waiting for a turn. */
+  cheapBodyMaxBytes: 4_096,
   readSpendMs: 20,
   readsAtOnceMax: 1_024,
   /** How long one request may spend on a count, a sort, suggestions or a preview. */

@@ -12,12 +12,12 @@ import { findJob } from "../jobs/apply/applychanges.ts";
 import { eventsOfId } from "../jobs/managed/recreate.ts";
 import { Bulk, mayReplace } from "../jobs/bulk.ts";
 import type { Command, DefinitionFields, JobRef, KeyUse } from "../jobs/command.ts";
-import { classText, scheduleText, specBytes, splitText } from "../definition/stored.ts";
-import { specOf } from "../jobs/definition.ts";
+import { classText, payloadJsonIn, scheduleText, specBytes, splitText } from "../definition/stored.ts";
+import { settingsOf, specOf } from "../jobs/definition.ts";
 import type { SharedSchedule } from "../definition/stored.ts";
 import { definitionOf } from "../jobs/tables/definitionrows.ts";
 import { isSeries, patched, setAsOf } from "../definition/spec.ts";
-import type { EventSpan, JobSpec, WhenSpec } from "../definition/spec.ts";
+import type { EventSpan, JobSpec, SpecSettings, WhenSpec } from "../definition/spec.ts";
 import type { State } from "../jobs/state.ts";
 import type { Change } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -34,7 +34,7 @@ import { afterEndOf, dueAfterEnd } from "../definition/afterend.ts";
 import { skipCommand } from "./schedules/skips.ts";
 import { lastDueOfCopies } from "../jobs/every-node/conversion.ts";
 import { afterAction, waitsThrough } from "../jobs/schedules/breaks.ts";
-import { ByteWriter, joinBytes } from "../base/bytes.ts";
+import { ByteWriter, joinBytes, utf8Text } from "../base/bytes.ts";
 import { changesRecurring, findTarget, isKept, type UpsertTarget } from "../jobs/apply/upsert.ts";
 import { seenKey } from "../jobs/tables/keys.ts";
 import { signalCommand, withCallsJudged, withOldestSignalsFirst } from "./workflows.ts";
@@ -207,7 +207,7 @@ function jobCommand(state: State, change: JobChange, ref: JobRef, key: KeyUse | 
         key,
         ref,
         specJson: respecified(state, ref, false),
-        nextDueMs: dueAfter(state, ref, specAt(state, ref), nowMs),
+        nextDueMs: dueAfter(state, ref, ref.job === 0 ? undefined : settingsOf(definitionOf(state, ref.job)), nowMs),
       };
   }
 }
@@ -221,8 +221,9 @@ function specAt(state: State, ref: JobRef): JobSpec | undefined {
 }
 
 function respecified(state: State, ref: JobRef, paused: boolean): Uint8Array {
-  const spec = specAt(state, ref);
-  return spec ? specBytes({ ...spec, paused }) : new Uint8Array(0);
+  if (ref.job === 0) return new Uint8Array(0);
+  const definition = definitionOf(state, ref.job);
+  return specBytes({ ...settingsOf(definition), payload: null, paused }, utf8Text(payloadJsonIn(definition.specJson)));
 }
 
 type Creation = Pick<Extract<Change, { kind: "create" }>, "jobId" | "spec" | "payloadJson">;
@@ -378,7 +379,7 @@ export function redatedCommand(state: State, job: number, nextDueMs: number): Ex
 }
 
 /** The first due time strictly after now and after the last one fired (H13c); a one-shot that has fired has none. */
-export function dueAfter(state: State, ref: JobRef, spec: JobSpec | undefined, nowMs: number, settled?: Uint8Array): number {
+export function dueAfter(state: State, ref: JobRef, spec: SpecSettings | undefined, nowMs: number, settled?: Uint8Array): number {
   if (!spec) return 0;
   const lastMs = state.jobs.lastAtMs[ref.job] as number;
   const idHash = state.jobs.idHash[ref.job] as number;

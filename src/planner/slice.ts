@@ -29,6 +29,11 @@ export class Slice {
   get isOver(): boolean {
     if (this.steps === searches.steps) return this.hasEnded;
     this.steps = searches.steps;
-    return (this.hasEnded = this.monotonicMs() >= this.endsAtMs);
+    return (this.hasEnded = this.isOverNow);
+  }
+
+  /** For a loop whose items can also be costly without a search. */
+  get isOverNow(): boolean {
+    return this.monotonicMs() >= this.endsAtMs;
   }
 }

@@ -26,6 +26,7 @@ import type {
 } from "../definition/spec.ts";
 import { compileRrule } from "./rrule.ts";
 import { delayOf, filledIn, hasHash } from "./spread.ts";
+import { searches } from "./steps.ts";
 import { Stride } from "./stride.ts";
 import { Later, Together } from "./together.ts";
 import { zoneOf } from "./zone.ts";
@@ -157,7 +158,7 @@ function markOf(text: string): { readonly days?: 2 } {
 
 /**
  * Counts the due times t with fromMs <= t <= toMs (whole milliseconds), at most `max`; `lastMs` is the last one counted,
- * 0 if there is none. Takes constant time for intervals, one search per due time for cron.
+ * 0 if there is none. Takes constant time for intervals, one search per due time for cron, and stops early if those take too long.
  */
 export function countBetween(schedule: DueTimes, fromMs: number, toMs: number, max: number): { count: number; lastMs: number } {
   let count = 0;
@@ -167,7 +168,8 @@ export function countBetween(schedule: DueTimes, fromMs: number, toMs: number, m
     count = Math.min(max, schedule.countFrom(next, toMs));
     return { count, lastMs: next + (count - 1) * schedule.everyMs };
   }
-  while (next !== undefined && next <= toMs && count < max) {
+  const untilSteps = searches.steps + 4 * limits.rangeStepsMax;
+  while (next !== undefined && next <= toMs && count < max && searches.steps++ < untilSteps) {
     count += 1;
     lastMs = next;
     next = schedule.nextAfter(next);

@@ -59,20 +59,20 @@ const largest: NewJobBody = {
 const twice: NewJobBody = { ...largest, payload: null, labels: {}, description: "" };
 
 /** Of how many bytes the largest entry is that has one chunk of this list. */
-function largestEntry(lines: readonly string[]): number {
+async function largestEntry(lines: readonly string[]): Promise<number> {
   const cutter = new ChunkCutter(0);
   let most = 0;
-  const keep = (chunks: ReturnType<ChunkCutter["end"]>): void => {
+  const keep = async (chunks: ReturnType<ChunkCutter["end"]>): Promise<void> => {
     for (const chunk of chunks) {
-      const { batch, refusals } = readChunk(chunk, backend, admin, NOON, (line) => `line-of-a-list-of-jobs-${line}`);
+      const { batch, refusals } = await readChunk(chunk, backend, admin, NOON, (line) => `line-of-a-list-of-jobs-${line}`);
       assert.deepEqual([...refusals.values()].map(String), []);
       assert.ok(batch);
       const { command } = planChange(state, book, { kind: "create_many", batch }, key, NOON);
       most = Math.max(most, encodeCommand(command).length + HEADER_BYTES);
     }
   };
-  keep(cutter.cut(Buffer.from(lines.join("\n"))));
-  keep(cutter.end());
+  await keep(cutter.cut(Buffer.from(lines.join("\n"))));
+  await keep(cutter.end());
   return most;
 }
 
@@ -96,8 +96,8 @@ const lists: Readonly<Record<string, readonly string[]>> = {
 };
 
 for (const [what, lines] of Object.entries(lists)) {
-  test(`a chunk of a list fits into an entry: ${what}`, (t) => {
-    const bytes = largestEntry(lines);
+  test(`a chunk of a list fits into an entry: ${what}`, async (t) => {
+    const bytes = await largestEntry(lines);
     t.diagnostic(`${bytes} bytes`);
     assert.ok(bytes <= CHANGE_MAX_BYTES, `${bytes} bytes`);
   });

@@ -99,8 +99,8 @@ export class FakeBackend implements Backend {
 
   /** Each job as `change` would make it; what it refuses is refused alone. */
   async bulk(batch: Uint8Array<ArrayBuffer>, origin: ChangeOrigin): Promise<BulkReply> {
-    const { index, refused = [] } = await this.change({ kind: "create_many", batch }, origin);
-    return { index, refused };
+    const { index, refused = [], status } = await this.change({ kind: "create_many", batch }, origin);
+    return { index, refused, status };
   }
 
   private applyMany(batch: Uint8Array): ChangeReply {

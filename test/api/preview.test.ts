@@ -54,7 +54,7 @@ test("a large preview leaves the loop to others every few milliseconds (A13)", a
   const looks = watched(own);
   const { results } = (await ask(own.api, "POST", "/api/v1/schedules/preview", leapDays(10))).json();
   assert.deepEqual(results.map(({ next }: { next: string[] }) => next.length), Array.from({ length: 10 }, () => 1000));
-  assert.ok(looks.inTurn() <= limits.readSliceMs / 0.05 + 2, `${looks.inTurn()} looks in one turn`);
+  assert.ok(looks.inTurn() <= limits.callersTurnMs / 0.05 + 2, `${looks.inTurn()} looks in one turn`);
 });
 
 test("however many ask at once, they share one slice of a turn (A13)", async () => {
@@ -70,7 +70,7 @@ test("however many ask at once, they share one slice of a turn (A13)", async () 
   const answers = await Promise.all(Array.from({ length: 20 }, () => ask(own.api, "POST", "/api/v1/schedules/preview", leapDays(1))));
   isDone = true;
   assert.ok(answers.every((answer) => answer.json().results[0].next.length === 1000));
-  assert.ok(most <= 2 * (limits.readSliceMs / 0.05 + 2), `${most} looks in one turn`);
+  assert.ok(most <= 2 * (limits.callersTurnMs / 0.05 + 2), `${most} looks in one turn`);
 });
 
 test("who has left is worked for no more, and who reads slowly is not hurried (A13)", async () => {

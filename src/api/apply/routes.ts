@@ -18,6 +18,7 @@ import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { need, type Requester } from "../access/authentication.ts";
 import { checkMayMake } from "../access/new-jobs.ts";
+import { turnOf } from "../turns.ts";
 import type { Backend } from "../backend.ts";
 import { read } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
@@ -120,7 +121,9 @@ export async function examine<Item extends ApplyItem>(context: ApplyContext, ite
   const { backend, known = backend, caller, set, mayAdopt, nowMs } = context;
   const examined: Examined<Item>[] = [];
   const readable: ReadItem<Item>[] = [];
+  const turn = turnOf(backend, caller);
   for (const [at, item] of items.entries()) {
+    await turn();
     try {
       checkName(item);
       readable.push({ at, item, wanted: item.definition === undefined ? undefined : parseItem(item, known, caller, set) });
@@ -133,6 +136,7 @@ export async function examine<Item extends ApplyItem>(context: ApplyContext, ite
   for (const [place, { at, item, wanted }] of readable.entries()) {
     const standing = looks[place] as ItemLookup;
     if (standing === "same") continue;
+    await turn();
     try {
       if (standing === "hidden") throw hiddenError(item);
       const decision = decide({ set, item, wanted, standing, mayAdopt, nowMs });

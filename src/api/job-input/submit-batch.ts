@@ -1,6 +1,6 @@
 // Hands a batch of jobs to the core. If the leader finds it too much work for one turn, its halves follow, each under a key of its own.
 
-import { PawlError } from "../../base/errors.ts";
+import { assert, PawlError } from "../../base/errors.ts";
 import { specFrom } from "../../definition/stored.ts";
 import { Bulk, BulkWriter, withMode, type CreateMode } from "../../jobs/bulk.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
@@ -18,6 +18,7 @@ export async function submitBatch(
   const { status, index, refused, existing } = await backend.bulk(mode === undefined ? batch.slice() : withMode(batch, mode), origin);
   if (status === "submitted") return { refused, existing, indexOf: () => index };
   const bulk = new Bulk(batch);
+  assert(bulk.count > 1, "only a batch of several jobs is split");
   const half = Math.ceil(bulk.count / 2);
   const submitPart = (from: number, to: number): Promise<BatchReply> =>
     submitBatch(backend, partOf(bulk, from, to), mode, origin.key === undefined ? origin : { ...origin, key: `${origin.key} ${from}` });

@@ -3,25 +3,19 @@
 import type { System, Timer } from "../../system.ts";
 import type { Json } from "../present.ts";
 import type { Result } from "../registry.ts";
+import type { AskForTurn } from "../turns.ts";
 import { Readable } from "node:stream";
 import { limits } from "../../limits.ts";
-
-const TURN_ITEMS = 16;
 
 export async function writeList<T>(
   items: readonly T[],
   present: (item: T) => Json,
-  system: Pick<System, "soon">,
+  turn: AskForTurn,
 ): Promise<Pick<Result, "body" | "contentType">> {
   const pieces: string[] = [];
-  for (let from = 0; from < items.length; from += TURN_ITEMS) {
-    if (from > 0) await new Promise<void>((resolve) => void system.soon(resolve));
-    pieces.push(
-      items
-        .slice(from, from + TURN_ITEMS)
-        .map((item) => JSON.stringify(present(item)))
-        .join(","),
-    );
+  for (const item of items) {
+    await turn();
+    pieces.push(JSON.stringify(present(item)));
   }
   return { body: Buffer.from(`[${pieces.join(",")}]`), contentType: "application/json; charset=utf-8" };
 }

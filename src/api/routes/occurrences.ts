@@ -9,6 +9,7 @@ import type { ExecutionView, JobView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { scheduleOfJob } from "../../schedule/schedule.ts";
 import * as answers from "../answers.ts";
+import { turnOf, type AskForTurn } from "../turns.ts";
 import type { Backend } from "../backend.ts";
 import { calendared } from "../job-input/calendar-days.ts";
 import { presentExecution, type Json } from "../present.ts";
@@ -29,7 +30,7 @@ export function occurrenceRoutes(backend: Backend): readonly Route[] {
       summary: "Lists a job's past scheduled times with their outcomes, then its next ones, oldest first. The limit applies to each",
       query: occurrencesQuery,
       answers: { 200: answers.occurrences },
-      handle: async ({ param, query, origin }) => {
+      handle: async ({ param, query, origin, caller }) => {
         const jobId = param("job_id");
         const { answer, headers } = await read(backend, origin, { kind: "job", jobId }, query.consistency);
         if (answer.job === undefined) throw noSuchJob(jobId);
@@ -38,7 +39,8 @@ export function occurrenceRoutes(backend: Backend): readonly Route[] {
         const past = await pastTimes(backend, origin, jobId, within, max);
         const schedule = await calendared(backend, answer.job.spec.schedule);
         const job = { ...answer.job, spec: { ...answer.job.spec, schedule } };
-        return { body: { occurrences: [...past, ...upcomingTimes(job, within, max)] }, headers };
+        const upcoming = await upcomingTimes(job, within, max, turnOf(backend, caller));
+        return { body: { occurrences: [...past, ...upcoming] }, headers };
       },
     }),
   ];
@@ -73,7 +75,7 @@ async function pastTimes(backend: Backend, origin: Reader, jobId: string, within
   });
 }
 
-function upcomingTimes(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number): Json[] {
+async function upcomingTimes(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limit: number, turn: AskForTurn): Promise<Json[]> {
   const { jobId, nextDueAtMs, runsMade = 0 } = job;
   const { schedule } = job.spec;
   const runsMax = schedule.kind === "any" ? schedule.runsMax : undefined;
@@ -86,6 +88,7 @@ function upcomingTimes(job: JobView, { fromMs = 0, toMs = Infinity }: Span, limi
   let atMs = nextDueAtMs;
   if (atMs !== undefined && atMs < fromMs) atMs = compiled?.nextAfter(fromMs - 1);
   for (; atMs !== undefined && atMs < toMs && upcoming.length < limit && left > 0; atMs = after(atMs)) {
+    await turn();
     const eventMs = series?.eventOf(atMs);
     const event = eventMs !== undefined && { event_time: formatInstant(eventMs) };
     const skip = job.skipping?.skips.find((each) => each.atMs === (eventMs ?? atMs));

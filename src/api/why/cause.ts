@@ -7,6 +7,8 @@ import { advice } from "../../base/values.ts";
 import { hashText } from "../../base/checksum.ts";
 import { isTimed, runsAhead, runsOnce, type AnySpec, type CalendarUse } from "../../definition/spec.ts";
 import type { ExecutionView, JobView } from "../../jobs/views.ts";
+import { limits } from "../../limits.ts";
+import { rangeOf } from "../../schedule/ranges.ts";
 import { countBetween, eventsOf, scheduleOfJob, timezoneOf, type DueTimes, type ScheduleSpec } from "../../schedule/schedule.ts";
 import { currentState, rewindState, type PastState } from "./past-state.ts";
 import { runNow, withBlockers } from "./blockers.ts";
@@ -396,8 +398,12 @@ function explainRunLimit({ job, clock, nowMs }: Facts, schedule: DueTimes, dueAt
   if (left <= 0 && dueAtMs > lastScheduledAtMs) return { code, text: `It has reached its limit of ${runsText(spec.runsMax)}.`, next };
   if (left <= 0 || dueAtMs <= nowMs || nextDueAtMs === undefined) return undefined;
   const { count, lastMs } = countBetween(schedule, nextDueAtMs, dueAtMs, left);
-  if (count < left || lastMs >= dueAtMs) return undefined;
-  return { code, text: `It has only ${runsText(left)} left, the last one at ${clock.at(lastMs)}.`, next };
+  if (count === left) {
+    return lastMs < dueAtMs ? { code, text: `It has only ${runsText(left)} left, the last one at ${clock.at(lastMs)}.`, next } : undefined;
+  }
+  // There may be too many to count.
+  const isBeyond = nextDueAtMs < dueAtMs && rangeOf(schedule, nextDueAtMs, nextDueAtMs + 1, dueAtMs, limits.rangeStepsMax).count > left;
+  return isBeyond ? { code, text: `It has only ${runsText(left)} left, which by estimate end before then.`, next } : undefined;
 }
 
 function runsText(count: number): string {

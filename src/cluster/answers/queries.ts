@@ -42,7 +42,7 @@ import { ActivityRing, PastActivity } from "./stats/activity.ts";
 import { FollowUps } from "./followups.ts";
 import { jobGraph } from "./jobgraph.ts";
 import { Forecasts } from "./forecast/forecastcache.ts";
-import { JobList, weightOf } from "./joblist.ts";
+import { JobList } from "./joblist.ts";
 import { RunIndex } from "./search/run-index.ts";
 import { SortedJobs } from "./search/sortedjobs.ts";
 import { SortedRuns } from "./search/sorted-runs.ts";
@@ -83,11 +83,6 @@ type JobQuery = Extract<Query, { kind: "job" }>;
 export type StateQuery = Exclude<Query, { kind: "cluster" | "queues" | "demand" | "bodies" | "erasures" | "space" }>;
 
 const EVENTS_PER_STEP = 8;
-
-function hasLargePayload(answer: Answer): boolean {
-  const jobs = answer.kind === "jobs" ? answer.page.items : answer.kind === "job" && answer.job ? [answer.job] : [];
-  return jobs.some((job) => weightOf(job) > limits.listedMaxChars / 16);
-}
 
 export class Queries {
   private readonly state: State;
@@ -150,8 +145,6 @@ export class Queries {
     const detailed = "withDetails" in query ? await this.detailed(whole, query, caller) : whole;
     const read = this.slices.begin(Number.POSITIVE_INFINITY, caller);
     const namespaces = await namespacesIn(this.state, read, query, detailed);
-    // Sending a large payload takes as long as parsing it, so it waits if this turn's share is used up.
-    if (hasLargePayload(detailed)) await read.run(() => true);
     return withCursorMarked(this.state, query, narrowed(this.state, query, detailed, namespaces));
   }
 

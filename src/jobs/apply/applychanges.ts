@@ -10,7 +10,7 @@ import { afterAction, waitsThrough, waitsThroughShortage, type SpecAfter } from 
 import { takeDefinition, takeRef, UNFINISHED_CANCEL } from "../command.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
-import { specFrom, splitText, untimedIn } from "../../definition/stored.ts";
+import { settingsFrom, splitText, untimedIn } from "../../definition/stored.ts";
 import { decodeDefinition, settingsOf } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { pastWith, scheduleBefore, undoOf, type Turn } from "../past.ts";
@@ -315,7 +315,8 @@ export function revise(
   const old = jobs.revision[job] as number;
   const revision = old === 0xffffffff ? 1 : old + 1;
   const past = state.version === 1 ? undefined : pastAfter(state, definition, [old, revision], specJson, did);
-  const getsResults = state.version > 3 && specFrom(specJson).keepsResult === true && specFrom(definition.specJson).keepsResult !== true;
+  const keepsResult = (stored: Uint8Array): boolean => settingsFrom(stored).keepsResult === true;
+  const getsResults = state.version > 3 && keepsResult(specJson) && !keepsResult(definition.specJson);
   addDefinition(state, job, revision, { ...definition, specJson, past, ...(getsResults && { resultsAfter: state.lastSequence }) });
   jobs.revision[job] = revision;
   dropVersion(state, job, old);

@@ -4,7 +4,7 @@ import type { ByteReader } from "../../base/bytes.ts";
 import { inputsOfRun, type InputValues } from "../../definition/inputs.ts";
 import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
-import { specOf } from "../definition.ts";
+import { settingsOf } from "../definition.ts";
 import type { SkipOrder } from "./one-run.ts";
 import { refused, refusedField, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -24,7 +24,7 @@ export function applyTriggerWith(state: State, body: ByteReader, index: number):
   const problem = current(state, ref, "unchanged");
   if (problem) return problem;
   const definition = definitionOf(state, ref.job);
-  const { inputs: declared = {} } = specOf(definition);
+  const { inputs: declared = {} } = settingsOf(definition);
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(declared, name));
   if (unknown === undefined) return trigger(state, ref, index, inputsOfRun(declared, given));
   const names = Object.keys(declared);

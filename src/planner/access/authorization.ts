@@ -9,7 +9,7 @@ import { findJob } from "../../jobs/apply/applychanges.ts";
 import { Bulk, mayReplace } from "../../jobs/bulk.ts";
 import type { Actor, AuditTold } from "../../jobs/command.ts";
 import { untimedIn, parseClass } from "../../definition/stored.ts";
-import { decodeDefinition, settingsOf, specOf } from "../../jobs/definition.ts";
+import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import { ownerOf } from "../../definition/queues.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
 import { isSuperseded, SUPERSEDED } from "../../jobs/tables/call-copies.ts";
@@ -236,7 +236,8 @@ class Authorizer {
     const { state } = this;
     const job = findJob(state, jobId);
     const ended = job === 0 ? findEnded(state, jobId) : undefined;
-    return job !== 0 ? specOf(definitionOf(state, job)) : ended && specOf(decodeDefinition(ended.definition));
+    const definition = job !== 0 ? definitionOf(state, job) : ended && decodeDefinition(ended.definition);
+    return definition && { ...settingsOf(definition), payload: null };
   }
 
   private ofJob(change: Exclude<Plannable, { kind: "save" | "store_steps" | "pod" }> & { readonly jobId: string }): AuditTold {

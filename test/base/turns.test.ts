@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { limits } from "../../src/limits.ts";
+import { CallerTurns } from "../../src/system/turns.ts";
+
+await test("costly pieces get a turn each, in order, and another caller waits for only one of them", async () => {
+  let [nowMs, turnBeganMs, longestMs] = [0, 0, 0];
+  const soon = (run: () => void): void =>
+    void setImmediate(() => {
+      turnBeganMs = nowMs;
+      run();
+    });
+  const turns = new CallerTurns({ monotonicMs: () => nowMs, soon }, limits.callersTurnMs);
+  const done: string[] = [];
+  const piece = async (caller: number, name: string, tookMs: number): Promise<void> => {
+    await turns.enqueue(caller);
+    // Work can begin some promises later.
+    await Promise.resolve();
+    nowMs += tookMs;
+    longestMs = Math.max(longestMs, nowMs - turnBeganMs);
+    done.push(name);
+  };
+  const costly = Array.from({ length: 20 }, (_, at) => `costly ${at}`);
+  await Promise.all([...costly.map((name) => piece(1, name, 3 * limits.callersTurnMs)), piece(2, "cheap", 0)]);
+  assert.deepEqual(done, costly.toSpliced(1, 0, "cheap"));
+  assert.equal(longestMs, 3 * limits.callersTurnMs);
+});
