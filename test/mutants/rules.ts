@@ -14,7 +14,7 @@ export const timelines: readonly string[] = [
   ...lettered("H5", "d"),
   ...lettered("H6", "n"),
   ...lettered("H7", "h"),
-  ...lettered("H8", "f"),
+  ...lettered("H8", "h"),
   ...lettered("H9", "f"),
   ...lettered("H10", "g"),
   ...lettered("H11", "d"),
