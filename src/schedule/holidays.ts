@@ -58,17 +58,18 @@ const stretches = new WeakMap<CalendarDays, ReadonlyMap<number, Stretch>>();
 
 /** The stretch around each of a calendar's dates. There is none if all seven weekdays are off. */
 export function stretchesOf(days: CalendarDays): ReadonlyMap<number, Stretch> {
-  return stretches.getOrInsertComputed(days, () => {
-    const found = new Map<number, Stretch>();
-    for (const date of days.weekend.size < 7 ? days.dates : []) {
-      if (found.has(date)) continue;
-      const stretch = { first: date, last: date };
-      while (isOff(days, stretch.first - 1)) stretch.first--;
-      while (isOff(days, stretch.last + 1)) stretch.last++;
-      for (let day = stretch.first; day <= stretch.last; day++) if (days.dates.has(day)) found.set(day, stretch);
-    }
-    return found;
-  });
+  const known = stretches.get(days);
+  if (known !== undefined) return known;
+  const found = new Map<number, Stretch>();
+  for (const date of days.weekend.size < 7 ? days.dates : []) {
+    if (found.has(date)) continue;
+    const stretch = { first: date, last: date };
+    while (isOff(days, stretch.first - 1)) stretch.first--;
+    while (isOff(days, stretch.last + 1)) stretch.last++;
+    for (let day = stretch.first; day <= stretch.last; day++) if (days.dates.has(day)) found.set(day, stretch);
+  }
+  stretches.set(days, found);
+  return found;
 }
 
 function isOff({ dates, weekend }: CalendarDays, day: number): boolean {

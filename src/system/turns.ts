@@ -26,7 +26,9 @@ export class CallerTurns {
   enqueue(caller: number): Promise<void> {
     return new Promise((resolve) => {
       if (this.waiting.size === 0) void this.resumeAll();
-      this.waiting.getOrInsert(caller, []).push(resolve);
+      const queue = this.waiting.get(caller) ?? [];
+      queue.push(resolve);
+      this.waiting.set(caller, queue);
     });
   }
 
