@@ -10,7 +10,6 @@ const local = join(root, "node_modules", "node", "bin", "node");
 const node = existsSync(local) ? local : process.execPath;
 const [task, ...rest] = process.argv.slice(2);
 
-const tsc = join(root, "node_modules", ".bin", "tsc");
 // The timeout only ends a test that hangs: waits have their own bounds, which grow with the load (test/support/load.ts).
 const runner = ["--test", "--test-concurrency=3", "--test-timeout=900000"];
 const tasks = {
@@ -18,7 +17,7 @@ const tasks = {
   "test:all": () => [node, [join(root, "bin", "tests.mjs"), ...rest]],
   "build:binary": () => [node, [join(root, "bin", "binary.mjs"), ...rest]],
   release: () => [node, [join(root, "bin", "release.mjs"), ...rest]],
-  check: () => [node, [tsc, "-p", join(root, "test", "tsconfig.json"), ...rest]],
+  check: () => [node, ["--test", join(root, "test", "tidy", "types.test.ts")]],
   lint: () => [node, [join(root, "bin", "lint.mjs")]],
   format: () => [node, [join(root, "bin", "format.mjs"), ...rest]],
   sim: () => [node, [join(root, "test", "sim", "main.ts"), ...rest]],
@@ -41,7 +40,7 @@ if (!Object.hasOwn(tasks, task ?? "")) {
   process.stderr.write(`usage: node bin/run.mjs ${Object.keys(tasks).join("|")}\n`);
   process.exit(2);
 }
-if (rest.length > 0 && ["lint", "compat", "docs", "pictures", "bench:docs"].includes(task)) {
+if (rest.length > 0 && ["check", "lint", "compat", "docs", "pictures", "bench:docs"].includes(task)) {
   process.stderr.write(`${task} takes no arguments\n`);
   process.exit(2);
 }
