@@ -1,4 +1,5 @@
-// Turns the OpenAPI document's JSON schemas into Python 3.9 types, with one TypedDict for each distinct object shape.
+// Turns the OpenAPI document's JSON schemas into Python 3.9 types, with a TypedDict for each object. A named schema keeps its name, and
+// any other object is named after the place where it stands. So no name depends on which other fields there are, or on their order.
 
 import assert from "node:assert/strict";
 
@@ -23,13 +24,6 @@ const keywords = new Set(
     "or pass raise return try while with yield"
   ).split(" "),
 );
-
-/** A shape is named after its first use. These have gained an earlier one, and keep the name that they were released with. */
-const releasedNames: Readonly<Record<string, string>> = {
-  ClusterBodiesLost: "ClusterBodiesResponseScarce",
-  JobRecentItemWaitsItem: "ExecutionWaitsItem",
-  JobsBackfillResponseReleasedSummaries: "CalendarsListResponseItemNeverDue",
-};
 
 export function identifier(name: string): string {
   const plain = name.replaceAll(/\W/g, "_");
@@ -57,11 +51,13 @@ export class PythonTypes {
   /** The generated type definitions, in dependency order. */
   readonly definitions: string[] = [];
   private readonly components: Readonly<Record<string, JsonSchema>>;
-  private readonly shapes = new Map<string, string>();
+  /** The names of the named schemas, by their text. A route may spell one out. */
+  private readonly named: ReadonlyMap<string, string>;
   private readonly names = new Set<string>();
 
   constructor(components: Readonly<Record<string, JsonSchema>>) {
     this.components = components;
+    this.named = new Map(Object.entries(components).map(([name, schema]) => [JSON.stringify(schema), name]));
     for (const name of Object.keys(components)) this.component(name);
   }
 
@@ -73,7 +69,7 @@ export class PythonTypes {
     if (typeof schema.type === "object") return union(schema.type.map((type) => this.of({ ...schema, type }, name)));
     if (schema.type === "array") return `list[${this.of(schema.items ?? {}, `${name}Item`)}]`;
     if (schema.type !== "object") return scalars[schema.type ?? ""] ?? "Any";
-    if (Object.keys(schema.properties ?? {}).length > 0) return this.object(schema, releasedNames[name] ?? name);
+    if (Object.keys(schema.properties ?? {}).length > 0) return this.object(schema, name);
     const values = typeof schema.additionalProperties === "object" ? schema.additionalProperties : {};
     return `dict[str, ${this.of(values, `${name}Value`)}]`;
   }
@@ -93,14 +89,13 @@ export class PythonTypes {
   }
 
   private object(schema: JsonSchema, name: string): string {
+    const named = this.named.get(JSON.stringify(schema));
+    if (named !== undefined && !Object.hasOwn(this.components, name)) return this.component(named);
     const fields = Object.entries(schema.properties ?? {}).map(([field, value]) => ({
       name: field,
       type: this.of(value, name + pascal(field)),
       isRequired: schema.required?.includes(field) === true,
     }));
-    const known = this.shapes.get(JSON.stringify(fields));
-    if (known !== undefined) return known;
-    this.shapes.set(JSON.stringify(fields), name);
     const [required, optional] = [fields.filter((field) => field.isRequired), fields.filter((field) => !field.isRequired)];
     if (required.length === 0 || optional.length === 0) return this.define(name, typedDict(name, fields));
     // Python 3.9 has no NotRequired, so required and optional fields go into two base classes.

@@ -2,9 +2,11 @@
 
 import dis
 import inspect
+import typing
 
 import pawl.outbox
 import pawl.testing
+import pawl.types
 
 
 def show(path, value):
@@ -34,3 +36,7 @@ for module in pawl, pawl.outbox, pawl.testing:
         value = getattr(module, name)
         if not name.startswith("_") and getattr(value, "__module__", "").startswith("pawl"):
             show(f"python {module.__name__} {name}", value)
+
+for name, value in vars(pawl.types).items():
+    if name[0].isupper() and not hasattr(typing, name):
+        print("python pawl.types", name)

@@ -1,4 +1,5 @@
-// Every command, flag, route, field, export, setting and metric of the last release still exists, if its manual mentions it.
+// Every export of the last release still exists, since editors offer them all. So does every command, flag, route, field, setting and
+// metric that its manual mentions.
 
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
@@ -16,14 +17,15 @@ import { LAST_RELEASE } from "./versions.ts";
 const SAMPLES = [
   "import pawl/jobs JobContext", "client jobs submit", "pawl job ls --label", "setting worker.slots", "variable PAWL_TOKEN_FILE",
   "python pawl Pawl enqueue key", "GET /api/v1/jobs takes limit", "POST /api/v1/jobs takes retry max_attempts",
-  "GET /api/v1/jobs/{job_id} returns status", "metric pawl_jobs",
+  "GET /api/v1/jobs/{job_id} returns status", "metric pawl_jobs", "python pawl.types HttpPayloadUrl2",
 ];
+const EXPORT = /^(?:import|python) \S+ \S+$/;
 
-await test("no name that the release's manual shows is gone", needsPython(), async (t) => {
+await test("no name that the release exported, or that its manual shows, is gone", needsPython(), async (t) => {
   const release = builtRelease(LAST_RELEASE);
   const manual = globSync([join(release, "README.md"), join(release, "docs/*.md")]).map((file) => readFileSync(file, "utf8"));
   const words = new Set([/\w+/g, /[\w-]+/g, /\w+\.\w+/g, /\/[\w/{}.-]+/g].flatMap((word) => manual.join().match(word) ?? []));
-  const shown = [...(await namesOf(t, release))].filter((name) => words.has(name.slice(name.lastIndexOf(" ") + 1)));
+  const shown = [...(await namesOf(t, release))].filter((name) => EXPORT.test(name) || words.has(name.slice(name.lastIndexOf(" ") + 1)));
   const unread = SAMPLES.filter((name) => !shown.includes(name));
   assert.deepEqual(unread, []);
   t.diagnostic(`${shown.length} names`);

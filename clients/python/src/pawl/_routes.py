@@ -138,7 +138,7 @@ class JobsRoutes:
         return self._caller.json(call)
 
     def unskip(self, job_id: str, *, at: Optional[Union[str, datetime]] = None, timezone: Optional[str] = None,
-            idempotency_key: Optional[str] = None) -> types.JobsSkipResponse:
+            idempotency_key: Optional[str] = None) -> types.JobsUnskipResponse:
         """DELETE /api/v1/jobs/{job_id}/skip
 
         Undoes the job's earliest skip, or the one at a time
@@ -240,7 +240,7 @@ class JobsRoutes:
         call = Call("GET", f"/api/v1/jobs/{segment(job_id)}/diff", query={"consistency": consistency, "from": from_, "to": to})
         return self._caller.json(call)
 
-    def rollback(self, job_id: str, *, to: int, idempotency_key: Optional[str] = None) -> types.JobsUpdateResponse:
+    def rollback(self, job_id: str, *, to: int, idempotency_key: Optional[str] = None) -> types.JobsRollbackResponse:
         """POST /api/v1/jobs/{job_id}/rollback
 
         Creates a new revision from an earlier one, without pausing or resuming the job. Accepts If-Match, like PUT
@@ -323,7 +323,8 @@ class ScheduleSetsRoutes:
                 "version": version}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def reset(self, *, name: str, namespace: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.ScheduleSetsSetResponse:
+    def reset(self, *, name: str, namespace: Optional[str] = None,
+            idempotency_key: Optional[str] = None) -> types.ScheduleSetsResetResponse:
         """POST /api/v1/schedule-sets/reset
 
         Sets the version of a set of schedules to 0, so that the next call applies
@@ -338,7 +339,7 @@ class ExecutionsRoutes:
         self._caller = caller
 
     def signal(self, execution_id: str, *, topic: str, value: Optional[Any] = None, id: Optional[str] = None,
-            idempotency_key: Optional[str] = None) -> types.JobsSignalResponse:
+            idempotency_key: Optional[str] = None) -> types.ExecutionsSignalResponse:
         """POST /api/v1/executions/{execution_id}/signal
 
         Sends a signal to a run, or to the redrive that has resumed it
@@ -490,7 +491,7 @@ class ApplyRoutes:
         call = Call("POST", f"/api/v1/apply/{segment(apply_name)}/plan", body=fields_body({"items": items}, {"adopt": adopt}))
         return self._caller.json(call)
 
-    def begin(self, apply_name: str, *, planned_on: int, commit: Optional[types.ApplyGetResponseLastApplyCommit] = None,
+    def begin(self, apply_name: str, *, planned_on: int, commit: Optional[types.ApplyBeginCommit] = None,
             idempotency_key: Optional[str] = None) -> types.ApplyBeginResponse:
         """POST /api/v1/apply/{apply_name}/begin
 
@@ -577,7 +578,7 @@ class DeadLettersRoutes:
 
     def redrive(self, job_id: str, *, execution_id: Optional[str] = None, steps: Optional[Literal["resume", "fresh"]] = None,
             retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None, large_values: Optional[bool] = None,
-            idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
+            idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveResponse:
         """POST /api/v1/dead-letters/{job_id}/redrive
 
         Redrives a job whose last execution failed. With an execution id, only if that is still the last one
@@ -618,7 +619,7 @@ class AlertsRoutes:
         call = Call("POST", f"/api/v1/alerts/{segment(job_id)}/mute", body=fields_body({"for": for_}, {}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def test(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsTriggerResponse:
+    def test(self, job_id: str, *, idempotency_key: Optional[str] = None) -> types.AlertsTestResponse:
         """POST /api/v1/alerts/{job_id}/test
 
         Sends a test message. Its execution shows whether it was delivered
@@ -683,7 +684,7 @@ class AuthRoutes:
         call = Call("POST", "/api/v1/auth/logout")
         return self._caller.json(call)
 
-    def change_password(self, *, password: str, new_password: str) -> types.AuthLoginResponse:
+    def change_password(self, *, password: str, new_password: str) -> types.AuthChangePasswordResponse:
         """POST /api/v1/auth/password
 
         Changes your own password. Ends all your logins, and returns a new one
@@ -720,7 +721,7 @@ class GroupsRoutes:
         call = Call("GET", "/api/v1/groups", query={"consistency": consistency})
         return self._caller.json(call)
 
-    def set(self, group: str, *, grants: builtins.list[str], idempotency_key: Optional[str] = None) -> types.GroupsListResponseItem:
+    def set(self, group: str, *, grants: builtins.list[str], idempotency_key: Optional[str] = None) -> types.GroupsSetResponse:
         """PUT /api/v1/groups/{group}
 
         Sets the grants of a group of the company login, replacing the ones it had
@@ -759,7 +760,7 @@ class UsersRoutes:
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def get(self, user: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.UsersListResponseItem:
+    def get(self, user: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.UsersGetResponse:
         """GET /api/v1/users/{user}
 
         Returns a user
@@ -768,7 +769,7 @@ class UsersRoutes:
         return self._caller.json(call)
 
     def set(self, user: str, *, grants: Optional[builtins.list[str]] = None, rate: Optional[int] = UNSET,
-            idempotency_key: Optional[str] = None) -> types.UsersListResponseItem:
+            idempotency_key: Optional[str] = None) -> types.UsersSetResponse:
         """PUT /api/v1/users/{user}
 
         Updates a user. The given grants replace all existing ones
@@ -777,7 +778,7 @@ class UsersRoutes:
                 key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def remove(self, user: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
+    def remove(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersRemoveResponse:
         """DELETE /api/v1/users/{user}
 
         Deletes a user and revokes their tokens and logins
@@ -785,7 +786,7 @@ class UsersRoutes:
         call = Call("DELETE", f"/api/v1/users/{segment(user)}", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def create_code(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersCreateResponse:
+    def create_code(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersCreateCodeResponse:
         """POST /api/v1/users/{user}/code
 
         Creates a one-time code with which the user sets a new password
@@ -793,7 +794,7 @@ class UsersRoutes:
         call = Call("POST", f"/api/v1/users/{segment(user)}/code", key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def logout(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersListResponseItem:
+    def logout(self, user: str, *, idempotency_key: Optional[str] = None) -> types.UsersLogoutResponse:
         """POST /api/v1/users/{user}/logout
 
         Logs a user out everywhere, such as after a lost laptop. The password stays
@@ -824,7 +825,7 @@ class TokensRoutes:
                 "own": own}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def remove(self, token: str, *, idempotency_key: Optional[str] = None) -> types.GroupsRemoveResponse:
+    def remove(self, token: str, *, idempotency_key: Optional[str] = None) -> types.TokensRemoveResponse:
         """DELETE /api/v1/tokens/{token}
 
         Revokes a token. For a personal token of yours, you can omit the user name
@@ -927,7 +928,7 @@ class NamespacesRoutes:
         return self._caller.json(call)
 
     def set(self, namespace: str, *, jobs_max: Optional[int] = UNSET, step_runs: Optional[int] = UNSET, step_bytes: Optional[int] = UNSET,
-            keep: Optional[types.JobChangeKeep] = UNSET, idempotency_key: Optional[str] = None) -> types.NamespacesListResponseItem:
+            keep: Optional[types.NamespacesSetKeep] = UNSET, idempotency_key: Optional[str] = None) -> types.NamespacesSetResponse:
         """PUT /api/v1/namespaces/{namespace}
 
         Sets the given limits of a namespace; null removes one. Existing jobs and steps are kept
@@ -962,7 +963,7 @@ class OperationsRoutes:
             running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
             final: Optional[bool] = None, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
             large_values: Optional[bool] = None, reason: Optional[str] = None,
-            idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
+            idempotency_key: Optional[str] = None) -> types.OperationsStartResponse:
         """POST /api/v1/operations
 
         Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
@@ -973,7 +974,7 @@ class OperationsRoutes:
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
-            cache_control: Optional[str] = None) -> builtins.list[types.JobsBackfillResponse]:
+            cache_control: Optional[str] = None) -> builtins.list[types.OperationsListResponseItem]:
         """GET /api/v1/operations
 
         Lists operations running or finished in the last day, newest first. Callers limited to some namespaces see only their own
@@ -981,7 +982,7 @@ class OperationsRoutes:
         call = Call("GET", "/api/v1/operations", query={"consistency": consistency}, headers={"Cache-Control": cache_control})
         return self._caller.json(call)
 
-    def get(self, operation_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.JobsBackfillResponse:
+    def get(self, operation_id: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None) -> types.OperationsGetResponse:
         """GET /api/v1/operations/{operation_id}
 
         Returns an operation's progress
@@ -989,7 +990,7 @@ class OperationsRoutes:
         call = Call("GET", f"/api/v1/operations/{segment(operation_id)}", query={"consistency": consistency})
         return self._caller.json(call)
 
-    def cancel(self, operation_id: str, *, idempotency_key: Optional[str] = None) -> types.JobsBackfillResponse:
+    def cancel(self, operation_id: str, *, idempotency_key: Optional[str] = None) -> types.OperationsCancelResponse:
         """POST /api/v1/operations/{operation_id}/cancel
 
         Stops an operation. What it has already done is not undone
@@ -998,7 +999,7 @@ class OperationsRoutes:
         return self._caller.json(call)
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
-            select: types.OperationsStartSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
+            select: types.OperationsPreviewSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
             large_values: Optional[bool] = None, dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
             cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
@@ -1294,7 +1295,7 @@ class SecretsRoutes:
         return self._caller.pages(call)
 
     def get(self, secret: str, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
-            namespace: Optional[str] = None) -> types.SecretsListItem:
+            namespace: Optional[str] = None) -> types.SecretsGetResponse:
         """GET /api/v1/secrets/{secret}
 
         Returns a secret, without its value
@@ -1343,9 +1344,9 @@ class CalendarsRoutes:
         call = Call("GET", f"/api/v1/calendars/{segment(calendar)}", query={"consistency": consistency})
         return self._caller.json(call)
 
-    def set(self, calendar: str, *, dates: Optional[builtins.list[types.CalendarsListResponseItemNextItem]] = None,
+    def set(self, calendar: str, *, dates: Optional[builtins.list[types.CalendarsSetDatesItem]] = None,
             weekend: Optional[builtins.list[Literal["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"]]] = None,
-            idempotency_key: Optional[str] = None) -> types.CalendarsGetResponse:
+            idempotency_key: Optional[str] = None) -> types.CalendarsSetResponse:
         """PUT /api/v1/calendars/{calendar}
 
         Creates a calendar or replaces its days off. Jobs that use it are rescheduled
@@ -1375,10 +1376,10 @@ class BackupsRoutes:
         call = Call("GET", "/api/v1/cluster/backup/schedule", query={"consistency": consistency})
         return self._caller.json(call)
 
-    def schedule(self, *, to: str, schedule: types.BackupsGetResponseSchedule, keep: Optional[int] = None, bodies: Optional[bool] = None,
+    def schedule(self, *, to: str, schedule: types.BackupsScheduleSchedule, keep: Optional[int] = None, bodies: Optional[bool] = None,
             incremental: Optional[bool] = None, node: Optional[str] = None, timeout: Optional[str] = None, endpoint: Optional[str] = None,
             region: Optional[str] = None, credentials: Optional[types.BackupsScheduleCredentials] = None,
-            idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:
+            idempotency_key: Optional[str] = None) -> types.BackupsScheduleResponse:
         """PUT /api/v1/cluster/backup/schedule
 
         Sets the backup schedule. Without credentials, the stored ones are kept. To take a backup now, trigger its job
@@ -1388,7 +1389,7 @@ class BackupsRoutes:
                 "credentials": credentials}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
-    def off(self, *, idempotency_key: Optional[str] = None) -> types.BackupsGetResponse:
+    def off(self, *, idempotency_key: Optional[str] = None) -> types.BackupsOffResponse:
         """DELETE /api/v1/cluster/backup/schedule
 
         Turns scheduled backups off, and deletes their credentials. Existing backups are kept
@@ -1517,7 +1518,7 @@ class Routes:
         call = Call("GET", "/livez")
         return self._caller.json(call)
 
-    def readyz(self) -> types.LivezResponse:
+    def readyz(self) -> types.ReadyzResponse:
         """GET /readyz
 
         Readiness check: whether this node should receive requests

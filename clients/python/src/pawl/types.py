@@ -8,10 +8,15 @@ class ScheduleDst(TypedDict, total=False):
     overlap: Literal["first", "second", "both"]
 
 
+class ScheduleAnyOfItemDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
 class ScheduleAnyOfItem(TypedDict, total=False):
     cron: str
     timezone: str
-    dst: ScheduleDst
+    dst: ScheduleAnyOfItemDst
     every: str
     anchor: str
 
@@ -99,28 +104,93 @@ class HttpPayloadUrl2(_HttpPayloadUrl2Required, _HttpPayloadUrl2Optional):
     pass
 
 
+_HttpPayloadHeadersValue2Required = TypedDict("_HttpPayloadHeadersValue2Required", {
+    "$secret": str,
+})
+
+
+class _HttpPayloadHeadersValue2Optional(TypedDict, total=False):
+    prefix: str
+
+
+class HttpPayloadHeadersValue2(_HttpPayloadHeadersValue2Required, _HttpPayloadHeadersValue2Optional):
+    pass
+
+
+_HttpPayloadSignRequired = TypedDict("_HttpPayloadSignRequired", {
+    "$secret": str,
+})
+
+
+class _HttpPayloadSignOptional(TypedDict, total=False):
+    prefix: str
+
+
+class HttpPayloadSign(_HttpPayloadSignRequired, _HttpPayloadSignOptional):
+    pass
+
+
+_HttpPayloadSign2ItemRequired = TypedDict("_HttpPayloadSign2ItemRequired", {
+    "$secret": str,
+})
+
+
+class _HttpPayloadSign2ItemOptional(TypedDict, total=False):
+    prefix: str
+
+
+class HttpPayloadSign2Item(_HttpPayloadSign2ItemRequired, _HttpPayloadSign2ItemOptional):
+    pass
+
+
 class _HttpPayloadRequired(TypedDict):
     url: Union[str, HttpPayloadUrl2]
 
 
 class _HttpPayloadOptional(TypedDict, total=False):
     method: str
-    headers: dict[str, Union[str, HttpPayloadUrl2]]
+    headers: dict[str, Union[str, HttpPayloadHeadersValue2]]
     body: Any
     expected_status: Union[int, list[int]]
-    sign: Union[HttpPayloadUrl2, list[HttpPayloadUrl2]]
+    sign: Union[HttpPayloadSign, list[HttpPayloadSign2Item]]
 
 
 class HttpPayload(_HttpPayloadRequired, _HttpPayloadOptional):
     pass
 
 
+_ShellPayloadEnvValue2Required = TypedDict("_ShellPayloadEnvValue2Required", {
+    "$secret": str,
+})
+
+
+class _ShellPayloadEnvValue2Optional(TypedDict, total=False):
+    prefix: str
+
+
+class ShellPayloadEnvValue2(_ShellPayloadEnvValue2Required, _ShellPayloadEnvValue2Optional):
+    pass
+
+
 class ShellPayload(TypedDict, total=False):
     argv: list[str]
     command: str
-    env: dict[str, Union[str, HttpPayloadUrl2]]
+    env: dict[str, Union[str, ShellPayloadEnvValue2]]
     cwd: str
     stdin: str
+
+
+_ContainerPayloadEnvValue2Required = TypedDict("_ContainerPayloadEnvValue2Required", {
+    "$secret": str,
+})
+
+
+class _ContainerPayloadEnvValue2Optional(TypedDict, total=False):
+    prefix: str
+
+
+class ContainerPayloadEnvValue2(_ContainerPayloadEnvValue2Required, _ContainerPayloadEnvValue2Optional):
+    pass
 
 
 class _ContainerPayloadMountsItemRequired(TypedDict):
@@ -136,6 +206,19 @@ class ContainerPayloadMountsItem(_ContainerPayloadMountsItemRequired, _Container
     pass
 
 
+_ContainerPayloadRegistryRequired = TypedDict("_ContainerPayloadRegistryRequired", {
+    "$secret": str,
+})
+
+
+class _ContainerPayloadRegistryOptional(TypedDict, total=False):
+    prefix: str
+
+
+class ContainerPayloadRegistry(_ContainerPayloadRegistryRequired, _ContainerPayloadRegistryOptional):
+    pass
+
+
 class _ContainerPayloadRequired(TypedDict):
     image: str
 
@@ -146,11 +229,11 @@ class _ContainerPayloadOptional(TypedDict, total=False):
     cwd: str
     user: str
     template: str
-    env: dict[str, Union[str, HttpPayloadUrl2]]
+    env: dict[str, Union[str, ContainerPayloadEnvValue2]]
     mounts: list[ContainerPayloadMountsItem]
     memory_mb: int
     cpu: float
-    registry: HttpPayloadUrl2
+    registry: ContainerPayloadRegistry
 
 
 class ContainerPayload(_ContainerPayloadRequired, _ContainerPayloadOptional):
@@ -261,6 +344,19 @@ class JobChangeScheduleDst(TypedDict, total=False):
     overlap: Literal["first", "second", "both", None]
 
 
+class JobChangeScheduleAnyOfItemDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class JobChangeScheduleAnyOfItem(TypedDict, total=False):
+    cron: str
+    timezone: str
+    dst: JobChangeScheduleAnyOfItemDst
+    every: str
+    anchor: str
+
+
 class JobChangeScheduleCalendar(TypedDict, total=False):
     name: Optional[str]
     on_holiday: Literal["skip", "next", "previous", None]
@@ -276,7 +372,7 @@ class JobChangeSchedule(TypedDict, total=False):
     after_end: Optional[bool]
     rrule: Optional[Union[str, list[str]]]
     before: Optional[str]
-    any_of: Optional[list[ScheduleAnyOfItem]]
+    any_of: Optional[list[JobChangeScheduleAnyOfItem]]
     start_at: Optional[str]
     end_at: Optional[str]
     jitter: Optional[str]
@@ -285,6 +381,18 @@ class JobChangeSchedule(TypedDict, total=False):
     at: Optional[str]
     at_boot: Optional[bool]
     as_of: Optional[str]
+
+
+class _JobChangeDependsOnItemRequired(TypedDict):
+    job_id: str
+
+
+class _JobChangeDependsOnItemOptional(TypedDict, total=False):
+    on: Literal["success", "failure", "completion"]
+
+
+class JobChangeDependsOnItem(_JobChangeDependsOnItemRequired, _JobChangeDependsOnItemOptional):
+    pass
 
 
 class JobChangeAlertMatch(TypedDict, total=False):
@@ -338,7 +446,7 @@ class JobChange(TypedDict, total=False):
     job_type: str
     schedule_time: Optional[str]
     schedule: Optional[JobChangeSchedule]
-    depends_on: Optional[list[DependsOnFormItem]]
+    depends_on: Optional[list[JobChangeDependsOnItem]]
     alert: Optional[JobChangeAlert]
     keep_result: Optional[bool]
     priority: Literal["high", "medium", "low", None]
@@ -406,6 +514,11 @@ class JobMisfire(TypedDict):
 class JobPlacement(TypedDict):
     tags: list[str]
     mode: str
+
+
+class JobKeep(TypedDict, total=False):
+    completed: str
+    failed: str
 
 
 class JobBelongsTo(TypedDict):
@@ -523,13 +636,13 @@ class JobWaitingFor(TypedDict):
     text: str
 
 
-class _ExecutionWaitsItemRequired(TypedDict):
+class _JobRecentItemWaitsItemRequired(TypedDict):
     name: str
     kind: Literal["sleep", "retry", "signal", "call"]
     start_time: str
 
 
-class _ExecutionWaitsItemOptional(TypedDict, total=False):
+class _JobRecentItemWaitsItemOptional(TypedDict, total=False):
     until: str
     tries: int
     topics: list[str]
@@ -537,7 +650,7 @@ class _ExecutionWaitsItemOptional(TypedDict, total=False):
     error: str
 
 
-class ExecutionWaitsItem(_ExecutionWaitsItemRequired, _ExecutionWaitsItemOptional):
+class JobRecentItemWaitsItem(_JobRecentItemWaitsItemRequired, _JobRecentItemWaitsItemOptional):
     pass
 
 
@@ -551,7 +664,7 @@ class _JobRecentItemRequired(TypedDict):
 class _JobRecentItemOptional(TypedDict, total=False):
     detail: Literal["retrying", "sleeping", "cancelling", "warned"]
     next_attempt_at: str
-    waits: list[ExecutionWaitsItem]
+    waits: list[JobRecentItemWaitsItem]
 
 
 class JobRecentItem(_JobRecentItemRequired, _JobRecentItemOptional):
@@ -630,7 +743,7 @@ class _JobOptional(TypedDict, total=False):
     keep_output: str
     inputs: dict[str, str]
     traceparent: str
-    keep: NewJobKeep
+    keep: JobKeep
     lost_if_evicted: bool
     managed_by: str
     counted_as: Literal["running", "retrying", "sleeping", "waiting", "scheduled", "paused"]
@@ -658,6 +771,196 @@ class Job(_JobRequired, _JobOptional):
     pass
 
 
+class _JobSummarySkipsItemRequired(TypedDict):
+    at: Optional[str]
+    by: str
+    reason: str
+    requested_at: str
+
+
+class _JobSummarySkipsItemOptional(TypedDict, total=False):
+    is_event: bool
+
+
+class JobSummarySkipsItem(_JobSummarySkipsItemRequired, _JobSummarySkipsItemOptional):
+    pass
+
+
+class JobSummaryRetry(TypedDict):
+    max_attempts: int
+    backoff: str
+    initial_delay: str
+    max_delay: str
+    multiplier: float
+    jitter: float
+
+
+class JobSummaryMisfire(TypedDict):
+    policy: str
+    within: str
+    max: int
+
+
+class JobSummaryPlacement(TypedDict):
+    tags: list[str]
+    mode: str
+
+
+class JobSummaryKeep(TypedDict, total=False):
+    completed: str
+    failed: str
+
+
+class JobSummaryBelongsTo(TypedDict):
+    job_id: str
+    display_name: str
+    role: str
+
+
+class JobSummaryAncestorsItem(TypedDict):
+    job_id: str
+    job_type: str
+    call: str
+    resumes: bool
+
+
+class JobSummaryCancelEffects(TypedDict, total=False):
+    hooks: int
+    descendants: int
+    descendant_hooks: int
+    possible_hooks: int
+    parents: int
+    group_items: int
+
+
+class _JobSummaryCopiesNodesItemRequired(TypedDict):
+    node_id: str
+    job_id: str
+    status: Literal["failed", "unknown", "missed", "no_copy", "down", "draining", "cancelled", "skipped", "paused", "running", "sleeping",
+            "scheduled", "completed"]
+
+
+class _JobSummaryCopiesNodesItemOptional(TypedDict, total=False):
+    reason: str
+    warning: str
+
+
+class JobSummaryCopiesNodesItem(_JobSummaryCopiesNodesItemRequired, _JobSummaryCopiesNodesItemOptional):
+    pass
+
+
+class _JobSummaryCopiesRequired(TypedDict):
+    total: int
+    completed: int
+    text: str
+
+
+class _JobSummaryCopiesOptional(TypedDict, total=False):
+    nodes: list[JobSummaryCopiesNodesItem]
+
+
+class JobSummaryCopies(_JobSummaryCopiesRequired, _JobSummaryCopiesOptional):
+    pass
+
+
+class JobSummaryDetailsCurrentStep(TypedDict):
+    name: str
+    started_at: str
+
+
+class _JobSummaryDetailsHookRequired(TypedDict):
+    name: Literal["onFailure", "onCancel"]
+    id: str
+    status: Literal["scheduled", "waiting", "running", "retrying", "sleeping", "paused", "completed", "failed", "cancelled", "unknown",
+            "missed", "skipped"]
+
+
+class _JobSummaryDetailsHookOptional(TypedDict, total=False):
+    error: str
+    waiting_for: str
+
+
+class JobSummaryDetailsHook(_JobSummaryDetailsHookRequired, _JobSummaryDetailsHookOptional):
+    pass
+
+
+class JobSummaryDetailsDeadLetter(TypedDict):
+    error: str
+    failed_at: str
+    superseded: bool
+
+
+class _JobSummaryDetailsRequired(TypedDict):
+    status: Literal["scheduled", "waiting", "running", "retrying", "sleeping", "paused", "completed", "failed", "cancelled", "unknown",
+            "missed", "skipped"]
+    created_at: str
+
+
+class _JobSummaryDetailsOptional(TypedDict, total=False):
+    payload: Any
+    superseded: bool
+    due_at: str
+    started_at: str
+    first_started_at: str
+    finished_at: str
+    next_run_at: str
+    attempts: int
+    error: str
+    waiting_for: str
+    parent_id: str
+    outcome: Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]
+    result: Any
+    result_omitted: str
+    progress: Any
+    current_step: JobSummaryDetailsCurrentStep
+    hook: JobSummaryDetailsHook
+    dead_letter: JobSummaryDetailsDeadLetter
+
+
+class JobSummaryDetails(_JobSummaryDetailsRequired, _JobSummaryDetailsOptional):
+    pass
+
+
+class JobSummaryWaitingFor(TypedDict):
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
+    text: str
+
+
+class _JobSummaryRecentItemWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+    start_time: str
+
+
+class _JobSummaryRecentItemWaitsItemOptional(TypedDict, total=False):
+    until: str
+    tries: int
+    topics: list[str]
+    job_id: str
+    error: str
+
+
+class JobSummaryRecentItemWaitsItem(_JobSummaryRecentItemWaitsItemRequired, _JobSummaryRecentItemWaitsItemOptional):
+    pass
+
+
+class _JobSummaryRecentItemRequired(TypedDict):
+    execution_id: Optional[str]
+    scheduled_at: str
+    status: Literal["scheduled", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped", "unknown"]
+    took_ms: Optional[int]
+
+
+class _JobSummaryRecentItemOptional(TypedDict, total=False):
+    detail: Literal["retrying", "sleeping", "cancelling", "warned"]
+    next_attempt_at: str
+    waits: list[JobSummaryRecentItemWaitsItem]
+
+
+class JobSummaryRecentItem(_JobSummaryRecentItemRequired, _JobSummaryRecentItemOptional):
+    pass
+
+
 class _JobSummaryRequired(TypedDict):
     job_id: str
     job_type: str
@@ -681,9 +984,9 @@ class _JobSummaryRequired(TypedDict):
     overlap: str
     delivery: str
     timeout: str
-    retry: JobRetry
-    misfire: JobMisfire
-    placement: JobPlacement
+    retry: JobSummaryRetry
+    misfire: JobSummaryMisfire
+    placement: JobSummaryPlacement
     queue: str
 
 
@@ -694,7 +997,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     alert: Alert
     executions_made: int
     schedule_warning: str
-    skips: list[JobSkipsItem]
+    skips: list[JobSummarySkipsItem]
     last_event: str
     warning: str
     heartbeat_timeout: str
@@ -716,7 +1019,7 @@ class _JobSummaryOptional(TypedDict, total=False):
     keep_output: str
     inputs: dict[str, str]
     traceparent: str
-    keep: NewJobKeep
+    keep: JobSummaryKeep
     lost_if_evicted: bool
     managed_by: str
     counted_as: Literal["running", "retrying", "sleeping", "waiting", "scheduled", "paused"]
@@ -726,20 +1029,25 @@ class _JobSummaryOptional(TypedDict, total=False):
     state: Literal["running", "waiting", "retrying", "sleeping", "paused", "blocked", "idle"]
     trigger_repeats: Literal["job", "steps"]
     display_name: str
-    belongs_to: JobBelongsTo
-    ancestors: list[JobAncestorsItem]
-    cancel_effects: JobCancelEffects
+    belongs_to: JobSummaryBelongsTo
+    ancestors: list[JobSummaryAncestorsItem]
+    cancel_effects: JobSummaryCancelEffects
     reschedule_warning: str
-    copies: JobCopies
+    copies: JobSummaryCopies
     copy_of: str
-    details: JobDetails
+    details: JobSummaryDetails
     cursor: str
-    waiting_for: JobWaitingFor
-    recent: list[JobRecentItem]
+    waiting_for: JobSummaryWaitingFor
+    recent: list[JobSummaryRecentItem]
 
 
 class JobSummary(_JobSummaryRequired, _JobSummaryOptional):
     pass
+
+
+class ExecutionWaitingFor(TypedDict):
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
+    text: str
 
 
 class ExecutionPod(TypedDict):
@@ -748,6 +1056,24 @@ class ExecutionPod(TypedDict):
     uid: str
     pool: str
     adoptions: int
+
+
+class _ExecutionWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+    start_time: str
+
+
+class _ExecutionWaitsItemOptional(TypedDict, total=False):
+    until: str
+    tries: int
+    topics: list[str]
+    job_id: str
+    error: str
+
+
+class ExecutionWaitsItem(_ExecutionWaitsItemRequired, _ExecutionWaitsItemOptional):
+    pass
 
 
 class _ExecutionAttemptsItemRequired(TypedDict):
@@ -868,6 +1194,15 @@ class ExecutionChildrenItem(_ExecutionChildrenItemRequired, _ExecutionChildrenIt
     pass
 
 
+class ExecutionCancelEffects(TypedDict, total=False):
+    hooks: int
+    descendants: int
+    descendant_hooks: int
+    possible_hooks: int
+    parents: int
+    group_items: int
+
+
 class _ExecutionFailedStepRequired(TypedDict):
     name: str
     attempts: int
@@ -883,10 +1218,20 @@ class ExecutionFailedStep(_ExecutionFailedStepRequired, _ExecutionFailedStepOpti
     pass
 
 
+class ExecutionCurrentStep(TypedDict):
+    name: str
+    started_at: str
+
+
 class ExecutionPutAside(TypedDict):
     by: str
     at: str
     reason: str
+
+
+class ExecutionHookWaitingFor(TypedDict):
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
+    text: str
 
 
 class _ExecutionHookRequired(TypedDict):
@@ -897,7 +1242,7 @@ class _ExecutionHookRequired(TypedDict):
 
 class _ExecutionHookOptional(TypedDict, total=False):
     error: str
-    waiting_for: JobWaitingFor
+    waiting_for: ExecutionHookWaitingFor
 
 
 class ExecutionHook(_ExecutionHookRequired, _ExecutionHookOptional):
@@ -925,7 +1270,7 @@ class _ExecutionOptional(TypedDict, total=False):
     detail: Literal["retrying", "sleeping", "cancelling", "warned"]
     warning: str
     kind: Literal["trigger", "redrive", "backfill"]
-    waiting_for: JobWaitingFor
+    waiting_for: ExecutionWaitingFor
     pod: ExecutionPod
     next_attempt_at: str
     failed_attempts: int
@@ -942,7 +1287,7 @@ class _ExecutionOptional(TypedDict, total=False):
     steps: list[ExecutionStepsItem]
     unread_signals: list[ExecutionUnreadSignalsItem]
     children: list[ExecutionChildrenItem]
-    cancel_effects: JobCancelEffects
+    cancel_effects: ExecutionCancelEffects
     called_by: str
     failed_step: ExecutionFailedStep
     result: Any
@@ -950,7 +1295,7 @@ class _ExecutionOptional(TypedDict, total=False):
     checkpoint: Any
     checkpoint_at: str
     progress: Any
-    current_step: JobDetailsCurrentStep
+    current_step: ExecutionCurrentStep
     event_time: str
     inputs: dict[str, str]
     put_aside: ExecutionPutAside
@@ -959,6 +1304,12 @@ class _ExecutionOptional(TypedDict, total=False):
 
 class Execution(_ExecutionRequired, _ExecutionOptional):
     pass
+
+
+class ClusterPaused(TypedDict):
+    by: str
+    at: str
+    reason: str
 
 
 class MemberCertificate(TypedDict):
@@ -991,7 +1342,7 @@ class Member(_MemberRequired, _MemberOptional):
     pass
 
 
-ClusterBodiesResponseScarce = TypedDict("ClusterBodiesResponseScarce", {
+ClusterBodiesLost = TypedDict("ClusterBodiesLost", {
     "jobs": int,
     "from": str,
     "to": str,
@@ -1006,13 +1357,13 @@ class _ClusterRequired(TypedDict):
     commit_index: int
     jobs: int
     jobs_max: int
-    paused: Optional[ExecutionPutAside]
+    paused: Optional[ClusterPaused]
     members: list[Member]
 
 
 class _ClusterOptional(TypedDict, total=False):
     state_version: int
-    bodies_lost: ClusterBodiesResponseScarce
+    bodies_lost: ClusterBodiesLost
     runs_lost: int
 
 
@@ -1034,7 +1385,18 @@ class NewMember(_NewMemberRequired, _NewMemberOptional):
     pass
 
 
+class NodeDraining(TypedDict):
+    by: str
+    at: str
+    reason: str
+
+
 class NodeOffered(TypedDict):
+    cpu: float
+    memory_mb: int
+
+
+class NodeReserved(TypedDict):
     cpu: float
     memory_mb: int
 
@@ -1049,9 +1411,9 @@ class _NodeRequired(TypedDict):
     tags: list[str]
     types: Optional[list[str]]
     version: Optional[str]
-    draining: Optional[ExecutionPutAside]
+    draining: Optional[NodeDraining]
     offered: Optional[NodeOffered]
-    reserved: NodeOffered
+    reserved: NodeReserved
 
 
 class _NodeOptional(TypedDict, total=False):
@@ -1071,10 +1433,28 @@ class QueueRateLimit(TypedDict):
     burst: int
 
 
+class QueuePaused(TypedDict):
+    by: str
+    at: str
+    reason: str
+
+
+class QueueOperatorRateLimit(TypedDict):
+    count: int
+    per: str
+    burst: int
+
+
+class QueueOperatorPaused(TypedDict):
+    by: str
+    at: str
+    reason: str
+
+
 class _QueueOperatorRequired(TypedDict):
     max_concurrent: Optional[int]
-    rate_limit: Optional[QueueRateLimit]
-    paused: Optional[ExecutionPutAside]
+    rate_limit: Optional[QueueOperatorRateLimit]
+    paused: Optional[QueueOperatorPaused]
 
 
 class _QueueOperatorOptional(TypedDict, total=False):
@@ -1085,11 +1465,23 @@ class QueueOperator(_QueueOperatorRequired, _QueueOperatorOptional):
     pass
 
 
+class QueueOwnerRateLimit(TypedDict):
+    count: int
+    per: str
+    burst: int
+
+
+class QueueOwnerPaused(TypedDict):
+    by: str
+    at: str
+    reason: str
+
+
 class _QueueOwnerRequired(TypedDict):
     namespace: str
     max_concurrent: Optional[int]
-    rate_limit: Optional[QueueRateLimit]
-    paused: Optional[ExecutionPutAside]
+    rate_limit: Optional[QueueOwnerRateLimit]
+    paused: Optional[QueueOwnerPaused]
 
 
 class _QueueOwnerOptional(TypedDict, total=False):
@@ -1105,7 +1497,7 @@ class _QueueRequired(TypedDict):
     weight: int
     max_concurrent: Optional[int]
     rate_limit: Optional[QueueRateLimit]
-    paused: Optional[ExecutionPutAside]
+    paused: Optional[QueuePaused]
     running: int
     waiting: Optional[int]
     waiting_by_reason: Optional[dict[str, int]]
@@ -1174,22 +1566,52 @@ class Problem(_ProblemRequired, _ProblemOptional):
     pass
 
 
+class SchedulePreviewSchedulesItemDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class SchedulePreviewSchedulesItemAnyOfItemDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class SchedulePreviewSchedulesItemAnyOfItem(TypedDict, total=False):
+    cron: str
+    timezone: str
+    dst: SchedulePreviewSchedulesItemAnyOfItemDst
+    every: str
+    anchor: str
+
+
+class _SchedulePreviewSchedulesItemCalendarRequired(TypedDict):
+    name: str
+
+
+class _SchedulePreviewSchedulesItemCalendarOptional(TypedDict, total=False):
+    on_holiday: Literal["skip", "next", "previous"]
+
+
+class SchedulePreviewSchedulesItemCalendar(_SchedulePreviewSchedulesItemCalendarRequired, _SchedulePreviewSchedulesItemCalendarOptional):
+    pass
+
+
 class SchedulePreviewSchedulesItem(TypedDict, total=False):
     cron: str
     timezone: str
-    dst: ScheduleDst
+    dst: SchedulePreviewSchedulesItemDst
     every: str
     anchor: str
     when: str
     after_end: bool
     rrule: Union[str, list[str]]
     before: str
-    any_of: list[ScheduleAnyOfItem]
+    any_of: list[SchedulePreviewSchedulesItemAnyOfItem]
     start_at: str
     end_at: str
     jitter: str
     max_executions: int
-    calendar: ScheduleCalendar
+    calendar: SchedulePreviewSchedulesItemCalendar
     after: str
     count: int
     job_id: str
@@ -1240,6 +1662,15 @@ class SchedulePreviewsResultsItem2(TypedDict):
 
 class SchedulePreviews(TypedDict):
     results: list[Union[SchedulePreviewsResultsItem, SchedulePreviewsResultsItem2]]
+
+
+class DeadLetterCancelEffects(TypedDict, total=False):
+    hooks: int
+    descendants: int
+    descendant_hooks: int
+    possible_hooks: int
+    parents: int
+    group_items: int
 
 
 class _DeadLetterOnFailureRequired(TypedDict):
@@ -1294,7 +1725,7 @@ class _DeadLetterOptional(TypedDict, total=False):
     needs_retry: list[str]
     redrive_warning: str
     restart_warning: str
-    cancel_effects: JobCancelEffects
+    cancel_effects: DeadLetterCancelEffects
     aside_warning: str
     held_descendants: list[str]
     has_on_cancel: bool
@@ -1306,6 +1737,14 @@ class _DeadLetterOptional(TypedDict, total=False):
 
 class DeadLetter(_DeadLetterRequired, _DeadLetterOptional):
     pass
+
+
+class AlertStateMatch(TypedDict, total=False):
+    namespace: str
+    job_id: str
+    labels: dict[str, str]
+    job_type: str
+    skip_children: bool
 
 
 class AlertStateUndelivered(TypedDict):
@@ -1335,7 +1774,7 @@ class _AlertStateRequired(TypedDict):
 
 
 class _AlertStateOptional(TypedDict, total=False):
-    match: AlertMatch
+    match: AlertStateMatch
     undelivered: AlertStateUndelivered
     late: AlertStateLate
     dropped: int
@@ -1343,6 +1782,11 @@ class _AlertStateOptional(TypedDict, total=False):
 
 class AlertState(_AlertStateRequired, _AlertStateOptional):
     pass
+
+
+class JobGraphNodesItemAwaitedRun(TypedDict):
+    execution_id: str
+    job_id: Optional[str]
 
 
 class _JobGraphNodesItemRequired(TypedDict):
@@ -1356,7 +1800,7 @@ class _JobGraphNodesItemRequired(TypedDict):
 
 class _JobGraphNodesItemOptional(TypedDict, total=False):
     detail: Literal["retrying", "sleeping", "cancelling", "warned"]
-    awaited_run: JobAwaitedRun
+    awaited_run: JobGraphNodesItemAwaitedRun
     sleeping: int
 
 
@@ -1530,6 +1974,20 @@ class TakenAttemptWorkflowOutcomesItem(_TakenAttemptWorkflowOutcomesItemRequired
     pass
 
 
+class _TakenAttemptWorkflowWaitsItemStopsItemRequired(TypedDict):
+    kind: Literal["step", "sleep", "signal", "call"]
+    name: str
+
+
+class _TakenAttemptWorkflowWaitsItemStopsItemOptional(TypedDict, total=False):
+    unknown: bool
+
+
+class TakenAttemptWorkflowWaitsItemStopsItem(_TakenAttemptWorkflowWaitsItemStopsItemRequired,
+        _TakenAttemptWorkflowWaitsItemStopsItemOptional):
+    pass
+
+
 class _TakenAttemptWorkflowWaitsItemRequired(TypedDict):
     name: str
     kind: Literal["sleep", "retry", "signal", "call"]
@@ -1540,7 +1998,7 @@ class _TakenAttemptWorkflowWaitsItemOptional(TypedDict, total=False):
     tries: int
     unknown: bool
     topics: list[str]
-    stops: list[TakeRequestStepsItemStopsItem]
+    stops: list[TakenAttemptWorkflowWaitsItemStopsItem]
 
 
 class TakenAttemptWorkflowWaitsItem(_TakenAttemptWorkflowWaitsItemRequired, _TakenAttemptWorkflowWaitsItemOptional):
@@ -1572,9 +2030,49 @@ class TakenAttemptWorkflow(_TakenAttemptWorkflowRequired, _TakenAttemptWorkflowO
     pass
 
 
+class _TakenAttemptPromotedWaitsItemStopsItemRequired(TypedDict):
+    kind: Literal["step", "sleep", "signal", "call"]
+    name: str
+
+
+class _TakenAttemptPromotedWaitsItemStopsItemOptional(TypedDict, total=False):
+    unknown: bool
+
+
+class TakenAttemptPromotedWaitsItemStopsItem(_TakenAttemptPromotedWaitsItemStopsItemRequired,
+        _TakenAttemptPromotedWaitsItemStopsItemOptional):
+    pass
+
+
+class _TakenAttemptPromotedWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+
+
+class _TakenAttemptPromotedWaitsItemOptional(TypedDict, total=False):
+    in_ms: int
+    tries: int
+    unknown: bool
+    topics: list[str]
+    stops: list[TakenAttemptPromotedWaitsItemStopsItem]
+
+
+class TakenAttemptPromotedWaitsItem(_TakenAttemptPromotedWaitsItemRequired, _TakenAttemptPromotedWaitsItemOptional):
+    pass
+
+
+class TakenAttemptPromotedRetry(TypedDict):
+    max_attempts: int
+    backoff: Literal["exponential", "fixed"]
+    initial_ms: int
+    max_ms: int
+    multiplier: float
+    jitter: float
+
+
 class _TakenAttemptPromotedRequired(TypedDict):
-    waits: list[TakenAttemptWorkflowWaitsItem]
-    retry: TakenAttemptWorkflowRetry
+    waits: list[TakenAttemptPromotedWaitsItem]
+    retry: TakenAttemptPromotedRetry
 
 
 class _TakenAttemptPromotedOptional(TypedDict, total=False):
@@ -1633,9 +2131,63 @@ class TakeAnswerTimedOutItem(TypedDict):
     error: str
 
 
+class _TakeAnswerStepsItemNewsOutcomesItemRequired(TypedDict):
+    name: str
+    kind: Literal["step", "failure", "sleep", "signal", "call"]
+
+
+class _TakeAnswerStepsItemNewsOutcomesItemOptional(TypedDict, total=False):
+    value: str
+
+
+class TakeAnswerStepsItemNewsOutcomesItem(_TakeAnswerStepsItemNewsOutcomesItemRequired, _TakeAnswerStepsItemNewsOutcomesItemOptional):
+    pass
+
+
+class _TakeAnswerStepsItemNewsPromotedWaitsItemStopsItemRequired(TypedDict):
+    kind: Literal["step", "sleep", "signal", "call"]
+    name: str
+
+
+class _TakeAnswerStepsItemNewsPromotedWaitsItemStopsItemOptional(TypedDict, total=False):
+    unknown: bool
+
+
+class TakeAnswerStepsItemNewsPromotedWaitsItemStopsItem(_TakeAnswerStepsItemNewsPromotedWaitsItemStopsItemRequired,
+        _TakeAnswerStepsItemNewsPromotedWaitsItemStopsItemOptional):
+    pass
+
+
+class _TakeAnswerStepsItemNewsPromotedWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+
+
+class _TakeAnswerStepsItemNewsPromotedWaitsItemOptional(TypedDict, total=False):
+    in_ms: int
+    tries: int
+    unknown: bool
+    topics: list[str]
+    stops: list[TakeAnswerStepsItemNewsPromotedWaitsItemStopsItem]
+
+
+class TakeAnswerStepsItemNewsPromotedWaitsItem(_TakeAnswerStepsItemNewsPromotedWaitsItemRequired,
+        _TakeAnswerStepsItemNewsPromotedWaitsItemOptional):
+    pass
+
+
+class TakeAnswerStepsItemNewsPromotedRetry(TypedDict):
+    max_attempts: int
+    backoff: Literal["exponential", "fixed"]
+    initial_ms: int
+    max_ms: int
+    multiplier: float
+    jitter: float
+
+
 class _TakeAnswerStepsItemNewsPromotedRequired(TypedDict):
-    waits: list[TakenAttemptWorkflowWaitsItem]
-    retry: TakenAttemptWorkflowRetry
+    waits: list[TakeAnswerStepsItemNewsPromotedWaitsItem]
+    retry: TakeAnswerStepsItemNewsPromotedRetry
     timeout_ms: int
 
 
@@ -1652,7 +2204,7 @@ class TakeAnswerStepsItemNewsPromoted(_TakeAnswerStepsItemNewsPromotedRequired, 
 _TakeAnswerStepsItemNewsRequired = TypedDict("_TakeAnswerStepsItemNewsRequired", {
     "from": int,
     "count": int,
-    "outcomes": list[TakenAttemptWorkflowOutcomesItem],
+    "outcomes": list[TakeAnswerStepsItemNewsOutcomesItem],
 })
 
 
@@ -1786,10 +2338,47 @@ class JobsTriggerResponse(_JobsTriggerResponseRequired, _JobsTriggerResponseOpti
     pass
 
 
+class _JobsSkipResponseSkipsItemRequired(TypedDict):
+    at: Optional[str]
+    by: str
+    reason: str
+    requested_at: str
+
+
+class _JobsSkipResponseSkipsItemOptional(TypedDict, total=False):
+    is_event: bool
+
+
+class JobsSkipResponseSkipsItem(_JobsSkipResponseSkipsItemRequired, _JobsSkipResponseSkipsItemOptional):
+    pass
+
+
 class JobsSkipResponse(TypedDict):
     status: Literal["skipped", "unskipped"]
     job_id: str
-    skips: list[JobSkipsItem]
+    skips: list[JobsSkipResponseSkipsItem]
+    next_run: Optional[str]
+
+
+class _JobsUnskipResponseSkipsItemRequired(TypedDict):
+    at: Optional[str]
+    by: str
+    reason: str
+    requested_at: str
+
+
+class _JobsUnskipResponseSkipsItemOptional(TypedDict, total=False):
+    is_event: bool
+
+
+class JobsUnskipResponseSkipsItem(_JobsUnskipResponseSkipsItemRequired, _JobsUnskipResponseSkipsItemOptional):
+    pass
+
+
+class JobsUnskipResponse(TypedDict):
+    status: Literal["skipped", "unskipped"]
+    job_id: str
+    skips: list[JobsUnskipResponseSkipsItem]
     next_run: Optional[str]
 
 
@@ -1845,6 +2434,24 @@ class JobsSubmitManyLine2(TypedDict):
     error: JobsSubmitManyLine2Error
 
 
+class _JobsResultResponseWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+    start_time: str
+
+
+class _JobsResultResponseWaitsItemOptional(TypedDict, total=False):
+    until: str
+    tries: int
+    topics: list[str]
+    job_id: str
+    error: str
+
+
+class JobsResultResponseWaitsItem(_JobsResultResponseWaitsItemRequired, _JobsResultResponseWaitsItemOptional):
+    pass
+
+
 class _JobsResultResponseRequired(TypedDict):
     job_id: str
     done: bool
@@ -1860,7 +2467,7 @@ class _JobsResultResponseOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[ExecutionWaitsItem]
+    waits: list[JobsResultResponseWaitsItem]
     seen: str
 
 
@@ -1892,6 +2499,11 @@ class JobsOccurrencesResponse(TypedDict):
     occurrences: list[JobsOccurrencesResponseOccurrencesItem]
 
 
+class JobsWhyResponseWaitingFor(TypedDict):
+    reason: Literal["slot", "self", "key", "queue", "rate", "paused", "placement", "steps", "capacity", "upstream", "pod", "adoption"]
+    text: str
+
+
 class _JobsWhyResponseBlockedByItemRequired(TypedDict):
     reason: Literal["paused", "placement"]
     text: str
@@ -1919,7 +2531,7 @@ class _JobsWhyResponseRequired(TypedDict):
 
 
 class _JobsWhyResponseOptional(TypedDict, total=False):
-    waiting_for: JobWaitingFor
+    waiting_for: JobsWhyResponseWaitingFor
     blocked_by: list[JobsWhyResponseBlockedByItem]
 
 
@@ -1967,9 +2579,25 @@ class JobsRevisionsResponseRevisionsItem(_JobsRevisionsResponseRevisionsItemRequ
     pass
 
 
+class _JobsRevisionsResponseManagedChangesItemRequired(TypedDict):
+    field: str
+
+
+_JobsRevisionsResponseManagedChangesItemOptional = TypedDict("_JobsRevisionsResponseManagedChangesItemOptional", {
+    "from": Any,
+    "to": Any,
+    "hidden": bool,
+}, total=False)
+
+
+class JobsRevisionsResponseManagedChangesItem(_JobsRevisionsResponseManagedChangesItemRequired,
+        _JobsRevisionsResponseManagedChangesItemOptional):
+    pass
+
+
 class _JobsRevisionsResponseManagedRequired(TypedDict):
     name: str
-    changes: list[JobsRevisionsResponseRevisionsItemChangesItem]
+    changes: list[JobsRevisionsResponseManagedChangesItem]
 
 
 class _JobsRevisionsResponseManagedOptional(TypedDict, total=False):
@@ -1994,11 +2622,26 @@ class JobsRevisionsResponse(_JobsRevisionsResponseRequired, _JobsRevisionsRespon
     pass
 
 
+class _JobsDiffResponseChangesItemRequired(TypedDict):
+    field: str
+
+
+_JobsDiffResponseChangesItemOptional = TypedDict("_JobsDiffResponseChangesItemOptional", {
+    "from": Any,
+    "to": Any,
+    "hidden": bool,
+}, total=False)
+
+
+class JobsDiffResponseChangesItem(_JobsDiffResponseChangesItemRequired, _JobsDiffResponseChangesItemOptional):
+    pass
+
+
 _JobsDiffResponseRequired = TypedDict("_JobsDiffResponseRequired", {
     "job_id": str,
     "from": int,
     "to": int,
-    "changes": list[JobsRevisionsResponseRevisionsItemChangesItem],
+    "changes": list[JobsDiffResponseChangesItem],
 })
 
 
@@ -2007,6 +2650,20 @@ class _JobsDiffResponseOptional(TypedDict, total=False):
 
 
 class JobsDiffResponse(_JobsDiffResponseRequired, _JobsDiffResponseOptional):
+    pass
+
+
+class _JobsRollbackResponseRequired(TypedDict):
+    status: Literal["updated"]
+    job_id: str
+
+
+class _JobsRollbackResponseOptional(TypedDict, total=False):
+    managed_by: str
+    warning: str
+
+
+class JobsRollbackResponse(_JobsRollbackResponseRequired, _JobsRollbackResponseOptional):
     pass
 
 
@@ -2029,7 +2686,7 @@ class JobsBackfillResponseWarningsItem(TypedDict):
     message: str
 
 
-class CalendarsListResponseItemNeverDue(TypedDict):
+class JobsBackfillResponseReleasedSummaries(TypedDict):
     count: int
     job_ids: list[str]
 
@@ -2066,7 +2723,7 @@ class _JobsBackfillResponseOptional(TypedDict, total=False):
     final: bool
     warnings: list[JobsBackfillResponseWarningsItem]
     left_running: int
-    released_summaries: CalendarsListResponseItemNeverDue
+    released_summaries: JobsBackfillResponseReleasedSummaries
     backfill: JobsBackfillResponseBackfill
 
 
@@ -2092,10 +2749,24 @@ class JobGroupsGetResponseItemsItem(_JobGroupsGetResponseItemsItemRequired, _Job
     pass
 
 
+class _JobGroupsGetResponseSummaryRequired(TypedDict):
+    job_id: str
+    status: str
+
+
+class _JobGroupsGetResponseSummaryOptional(TypedDict, total=False):
+    error: str
+    still_running: bool
+
+
+class JobGroupsGetResponseSummary(_JobGroupsGetResponseSummaryRequired, _JobGroupsGetResponseSummaryOptional):
+    pass
+
+
 class JobGroupsGetResponse(TypedDict):
     counts: dict[str, int]
     items: list[JobGroupsGetResponseItemsItem]
-    summary: Optional[JobGroupsGetResponseItemsItem]
+    summary: Optional[JobGroupsGetResponseSummary]
 
 
 class JobGroupsCancelResponse(TypedDict):
@@ -2121,6 +2792,19 @@ class ScheduleSetsSetResponse(TypedDict):
     created: list[str]
     updated: list[str]
     removed: list[str]
+
+
+class ScheduleSetsResetResponse(TypedDict):
+    status: Literal["changed", "unchanged", "outdated"]
+    version: int
+    created: list[str]
+    updated: list[str]
+    removed: list[str]
+
+
+class ExecutionsSignalResponse(TypedDict):
+    status: Literal["signalled", "submitted"]
+    job_id: str
 
 
 class ExecutionsCancelResponse(TypedDict):
@@ -2170,6 +2854,20 @@ class ExecutionsRedriveResponse(_ExecutionsRedriveResponseRequired, _ExecutionsR
     pass
 
 
+class _ErasuresStartResponseRefusedItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _ErasuresStartResponseRefusedItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class ErasuresStartResponseRefusedItem(_ErasuresStartResponseRefusedItemRequired, _ErasuresStartResponseRefusedItemOptional):
+    pass
+
+
 class ErasuresStartResponseLeftItem(TypedDict):
     job_id: str
     reason: Literal["child", "parent", "item", "summary", "past_keep", "reused"]
@@ -2178,7 +2876,7 @@ class ErasuresStartResponseLeftItem(TypedDict):
 class _ErasuresStartResponseRequired(TypedDict):
     status: Literal["erased"]
     erased: list[str]
-    refused: list[JobsBackfillResponseRefusalsItem]
+    refused: list[ErasuresStartResponseRefusedItem]
     erasure_id: Optional[int]
     cursor: Optional[str]
 
@@ -2359,6 +3057,20 @@ class ApplyPlanResponse(TypedDict):
     results: list[ApplyPlanResponseResultsItem]
 
 
+class _ApplyBeginCommitRequired(TypedDict):
+    id: str
+    committed_at: str
+
+
+class _ApplyBeginCommitOptional(TypedDict, total=False):
+    dirty: bool
+    repository: str
+
+
+class ApplyBeginCommit(_ApplyBeginCommitRequired, _ApplyBeginCommitOptional):
+    pass
+
+
 class ApplyBeginResponse(TypedDict):
     apply_id: int
 
@@ -2379,9 +3091,23 @@ class ApplyStepsItemsItem(_ApplyStepsItemsItemRequired, _ApplyStepsItemsItemOpti
     pass
 
 
+class _ApplyStepsResponseFailedItemErrorRequired(TypedDict):
+    code: str
+    message: str
+
+
+class _ApplyStepsResponseFailedItemErrorOptional(TypedDict, total=False):
+    reason: str
+    outcome: Literal["rejected", "unknown"]
+
+
+class ApplyStepsResponseFailedItemError(_ApplyStepsResponseFailedItemErrorRequired, _ApplyStepsResponseFailedItemErrorOptional):
+    pass
+
+
 class ApplyStepsResponseFailedItem(TypedDict):
     at: int
-    error: ApplyPlanResponseResultsItemError
+    error: ApplyStepsResponseFailedItemError
 
 
 class ApplyStepsResponse(TypedDict):
@@ -2401,6 +3127,25 @@ class ResultsCreateJobsItem(_ResultsCreateJobsItemRequired, _ResultsCreateJobsIt
     pass
 
 
+class _ResultsCreateResponseResultsItemWaitsItemRequired(TypedDict):
+    name: str
+    kind: Literal["sleep", "retry", "signal", "call"]
+    start_time: str
+
+
+class _ResultsCreateResponseResultsItemWaitsItemOptional(TypedDict, total=False):
+    until: str
+    tries: int
+    topics: list[str]
+    job_id: str
+    error: str
+
+
+class ResultsCreateResponseResultsItemWaitsItem(_ResultsCreateResponseResultsItemWaitsItemRequired,
+        _ResultsCreateResponseResultsItemWaitsItemOptional):
+    pass
+
+
 class _ResultsCreateResponseResultsItemRequired(TypedDict):
     index: int
     job_id: str
@@ -2417,7 +3162,7 @@ class _ResultsCreateResponseResultsItemOptional(TypedDict, total=False):
     error: str
     last_error: str
     progress: Any
-    waits: list[ExecutionWaitsItem]
+    waits: list[ResultsCreateResponseResultsItemWaitsItem]
     seen: str
 
 
@@ -2472,16 +3217,50 @@ class DeadLettersRedriveManyJobsItem(_DeadLettersRedriveManyJobsItemRequired, _D
     pass
 
 
+class DeadLettersRedriveManyResponseWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class _DeadLettersRedriveManyResponseRefusedItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _DeadLettersRedriveManyResponseRefusedItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class DeadLettersRedriveManyResponseRefusedItem(_DeadLettersRedriveManyResponseRefusedItemRequired,
+        _DeadLettersRedriveManyResponseRefusedItemOptional):
+    pass
+
+
 class _DeadLettersRedriveManyResponseRequired(TypedDict):
     redriven: int
-    refused: list[JobsBackfillResponseRefusalsItem]
+    refused: list[DeadLettersRedriveManyResponseRefusedItem]
 
 
 class _DeadLettersRedriveManyResponseOptional(TypedDict, total=False):
-    warnings: list[JobsBackfillResponseWarningsItem]
+    warnings: list[DeadLettersRedriveManyResponseWarningsItem]
 
 
 class DeadLettersRedriveManyResponse(_DeadLettersRedriveManyResponseRequired, _DeadLettersRedriveManyResponseOptional):
+    pass
+
+
+class _DeadLettersRedriveResponseRequired(TypedDict):
+    status: Literal["redriven"]
+    job_id: str
+    execution_id: str
+
+
+class _DeadLettersRedriveResponseOptional(TypedDict, total=False):
+    warning: str
+
+
+class DeadLettersRedriveResponse(_DeadLettersRedriveResponseRequired, _DeadLettersRedriveResponseOptional):
     pass
 
 
@@ -2503,6 +3282,21 @@ class AlertsMuteResponse(TypedDict):
     status: Literal["muted"]
     job_id: str
     muted_until: Optional[str]
+
+
+class _AlertsTestResponseRequired(TypedDict):
+    status: Literal["triggered"]
+    job_id: str
+    execution_id: str
+
+
+class _AlertsTestResponseOptional(TypedDict, total=False):
+    repeats: Literal["job", "steps"]
+    warning: str
+
+
+class AlertsTestResponse(_AlertsTestResponseRequired, _AlertsTestResponseOptional):
+    pass
 
 
 InboxListResponseItem = TypedDict("InboxListResponseItem", {
@@ -2546,6 +3340,19 @@ class AuthLogoutResponse(TypedDict):
     status: Literal["signed_out"]
 
 
+class _AuthChangePasswordResponseRequired(TypedDict):
+    name: str
+    expires_at: str
+
+
+class _AuthChangePasswordResponseOptional(TypedDict, total=False):
+    token: str
+
+
+class AuthChangePasswordResponse(_AuthChangePasswordResponseRequired, _AuthChangePasswordResponseOptional):
+    pass
+
+
 class AuthMeResponseCluster(TypedDict):
     id: str
     name: str
@@ -2585,6 +3392,14 @@ class GroupsListResponseItem(TypedDict):
     users: int
 
 
+class GroupsSetResponse(TypedDict):
+    group: str
+    grants: list[str]
+    made_at: str
+    made_by: str
+    users: int
+
+
 class GroupsRemoveResponse(TypedDict):
     status: Literal["deleted"]
     name: str
@@ -2614,6 +3429,71 @@ class UsersCreateResponse(TypedDict):
     expires_at: str
 
 
+class _UsersGetResponseRequired(TypedDict):
+    name: str
+    grants: list[str]
+    rate: Optional[int]
+    made_at: str
+    made_by: str
+    has_password: bool
+    code_expires_at: Optional[str]
+
+
+class _UsersGetResponseOptional(TypedDict, total=False):
+    company: Literal[True]
+
+
+class UsersGetResponse(_UsersGetResponseRequired, _UsersGetResponseOptional):
+    pass
+
+
+class _UsersSetResponseRequired(TypedDict):
+    name: str
+    grants: list[str]
+    rate: Optional[int]
+    made_at: str
+    made_by: str
+    has_password: bool
+    code_expires_at: Optional[str]
+
+
+class _UsersSetResponseOptional(TypedDict, total=False):
+    company: Literal[True]
+
+
+class UsersSetResponse(_UsersSetResponseRequired, _UsersSetResponseOptional):
+    pass
+
+
+class UsersRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    name: str
+
+
+class UsersCreateCodeResponse(TypedDict):
+    name: str
+    code: Optional[str]
+    expires_at: str
+
+
+class _UsersLogoutResponseRequired(TypedDict):
+    name: str
+    grants: list[str]
+    rate: Optional[int]
+    made_at: str
+    made_by: str
+    has_password: bool
+    code_expires_at: Optional[str]
+
+
+class _UsersLogoutResponseOptional(TypedDict, total=False):
+    company: Literal[True]
+
+
+class UsersLogoutResponse(_UsersLogoutResponseRequired, _UsersLogoutResponseOptional):
+    pass
+
+
 class TokensListResponseItem(TypedDict):
     id: str
     name: str
@@ -2630,6 +3510,11 @@ class TokensCreateResponse(TypedDict):
     name: str
     expires_at: str
     token: Optional[str]
+
+
+class TokensRemoveResponse(TypedDict):
+    status: Literal["deleted"]
+    name: str
 
 
 class _AuditListItemRequired(TypedDict):
@@ -2681,6 +3566,11 @@ class QueuesResumeResponse(_QueuesResumeResponseRequired, _QueuesResumeResponseO
     pass
 
 
+class NamespacesListResponseItemKeep(TypedDict, total=False):
+    completed: str
+    failed: str
+
+
 class NamespacesListResponseItemStepUsage(TypedDict):
     runs: int
     bytes: int
@@ -2696,11 +3586,44 @@ class _NamespacesListResponseItemRequired(TypedDict):
 class _NamespacesListResponseItemOptional(TypedDict, total=False):
     step_runs: int
     step_bytes: int
-    keep: NewJobKeep
+    keep: NamespacesListResponseItemKeep
     step_usage: NamespacesListResponseItemStepUsage
 
 
 class NamespacesListResponseItem(_NamespacesListResponseItemRequired, _NamespacesListResponseItemOptional):
+    pass
+
+
+class NamespacesSetKeep(TypedDict, total=False):
+    completed: Optional[str]
+    failed: Optional[str]
+
+
+class NamespacesSetResponseKeep(TypedDict, total=False):
+    completed: str
+    failed: str
+
+
+class NamespacesSetResponseStepUsage(TypedDict):
+    runs: int
+    bytes: int
+    waiting: int
+
+
+class _NamespacesSetResponseRequired(TypedDict):
+    name: str
+    jobs: int
+    jobs_max: Optional[int]
+
+
+class _NamespacesSetResponseOptional(TypedDict, total=False):
+    step_runs: int
+    step_bytes: int
+    keep: NamespacesSetResponseKeep
+    step_usage: NamespacesSetResponseStepUsage
+
+
+class NamespacesSetResponse(_NamespacesSetResponseRequired, _NamespacesSetResponseOptional):
     pass
 
 
@@ -2752,6 +3675,293 @@ class OperationsStartSelect(TypedDict, total=False):
     deleted: bool
 
 
+class _OperationsStartResponseRefusalsItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _OperationsStartResponseRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class OperationsStartResponseRefusalsItem(_OperationsStartResponseRefusalsItemRequired, _OperationsStartResponseRefusalsItemOptional):
+    pass
+
+
+class OperationsStartResponseWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class OperationsStartResponseReleasedSummaries(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+OperationsStartResponseBackfill = TypedDict("OperationsStartResponseBackfill", {
+    "job_id": str,
+    "from": str,
+    "to": str,
+    "due_times": int,
+    "max_concurrent": int,
+})
+
+
+class _OperationsStartResponseRequired(TypedDict):
+    operation_id: str
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside", "backfill"]
+    select: dict[str, Any]
+    dry_run: bool
+    rate: Optional[int]
+    status: Literal["running", "done", "cancelled"]
+    reason: Optional[str]
+    began_by: str
+    began_at: str
+    ended_at: Optional[str]
+    done: int
+    refused: int
+    left: int
+    refusals: list[OperationsStartResponseRefusalsItem]
+
+
+class _OperationsStartResponseOptional(TypedDict, total=False):
+    steps: Literal["resume", "fresh"]
+    force: bool
+    final: bool
+    warnings: list[OperationsStartResponseWarningsItem]
+    left_running: int
+    released_summaries: OperationsStartResponseReleasedSummaries
+    backfill: OperationsStartResponseBackfill
+
+
+class OperationsStartResponse(_OperationsStartResponseRequired, _OperationsStartResponseOptional):
+    pass
+
+
+class _OperationsListResponseItemRefusalsItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _OperationsListResponseItemRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class OperationsListResponseItemRefusalsItem(_OperationsListResponseItemRefusalsItemRequired,
+        _OperationsListResponseItemRefusalsItemOptional):
+    pass
+
+
+class OperationsListResponseItemWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class OperationsListResponseItemReleasedSummaries(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+OperationsListResponseItemBackfill = TypedDict("OperationsListResponseItemBackfill", {
+    "job_id": str,
+    "from": str,
+    "to": str,
+    "due_times": int,
+    "max_concurrent": int,
+})
+
+
+class _OperationsListResponseItemRequired(TypedDict):
+    operation_id: str
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside", "backfill"]
+    select: dict[str, Any]
+    dry_run: bool
+    rate: Optional[int]
+    status: Literal["running", "done", "cancelled"]
+    reason: Optional[str]
+    began_by: str
+    began_at: str
+    ended_at: Optional[str]
+    done: int
+    refused: int
+    left: int
+    refusals: list[OperationsListResponseItemRefusalsItem]
+
+
+class _OperationsListResponseItemOptional(TypedDict, total=False):
+    steps: Literal["resume", "fresh"]
+    force: bool
+    final: bool
+    warnings: list[OperationsListResponseItemWarningsItem]
+    left_running: int
+    released_summaries: OperationsListResponseItemReleasedSummaries
+    backfill: OperationsListResponseItemBackfill
+
+
+class OperationsListResponseItem(_OperationsListResponseItemRequired, _OperationsListResponseItemOptional):
+    pass
+
+
+class _OperationsGetResponseRefusalsItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _OperationsGetResponseRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class OperationsGetResponseRefusalsItem(_OperationsGetResponseRefusalsItemRequired, _OperationsGetResponseRefusalsItemOptional):
+    pass
+
+
+class OperationsGetResponseWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class OperationsGetResponseReleasedSummaries(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+OperationsGetResponseBackfill = TypedDict("OperationsGetResponseBackfill", {
+    "job_id": str,
+    "from": str,
+    "to": str,
+    "due_times": int,
+    "max_concurrent": int,
+})
+
+
+class _OperationsGetResponseRequired(TypedDict):
+    operation_id: str
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside", "backfill"]
+    select: dict[str, Any]
+    dry_run: bool
+    rate: Optional[int]
+    status: Literal["running", "done", "cancelled"]
+    reason: Optional[str]
+    began_by: str
+    began_at: str
+    ended_at: Optional[str]
+    done: int
+    refused: int
+    left: int
+    refusals: list[OperationsGetResponseRefusalsItem]
+
+
+class _OperationsGetResponseOptional(TypedDict, total=False):
+    steps: Literal["resume", "fresh"]
+    force: bool
+    final: bool
+    warnings: list[OperationsGetResponseWarningsItem]
+    left_running: int
+    released_summaries: OperationsGetResponseReleasedSummaries
+    backfill: OperationsGetResponseBackfill
+
+
+class OperationsGetResponse(_OperationsGetResponseRequired, _OperationsGetResponseOptional):
+    pass
+
+
+class _OperationsCancelResponseRefusalsItemRequired(TypedDict):
+    job_id: str
+    code: str
+    message: str
+
+
+class _OperationsCancelResponseRefusalsItemOptional(TypedDict, total=False):
+    reason: str
+
+
+class OperationsCancelResponseRefusalsItem(_OperationsCancelResponseRefusalsItemRequired, _OperationsCancelResponseRefusalsItemOptional):
+    pass
+
+
+class OperationsCancelResponseWarningsItem(TypedDict):
+    job_id: str
+    message: str
+
+
+class OperationsCancelResponseReleasedSummaries(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+OperationsCancelResponseBackfill = TypedDict("OperationsCancelResponseBackfill", {
+    "job_id": str,
+    "from": str,
+    "to": str,
+    "due_times": int,
+    "max_concurrent": int,
+})
+
+
+class _OperationsCancelResponseRequired(TypedDict):
+    operation_id: str
+    action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside", "backfill"]
+    select: dict[str, Any]
+    dry_run: bool
+    rate: Optional[int]
+    status: Literal["running", "done", "cancelled"]
+    reason: Optional[str]
+    began_by: str
+    began_at: str
+    ended_at: Optional[str]
+    done: int
+    refused: int
+    left: int
+    refusals: list[OperationsCancelResponseRefusalsItem]
+
+
+class _OperationsCancelResponseOptional(TypedDict, total=False):
+    steps: Literal["resume", "fresh"]
+    force: bool
+    final: bool
+    warnings: list[OperationsCancelResponseWarningsItem]
+    left_running: int
+    released_summaries: OperationsCancelResponseReleasedSummaries
+    backfill: OperationsCancelResponseBackfill
+
+
+class OperationsCancelResponse(_OperationsCancelResponseRequired, _OperationsCancelResponseOptional):
+    pass
+
+
+class OperationsPreviewSelect(TypedDict, total=False):
+    namespace: str
+    labels: dict[str, str]
+    prefix: str
+    search: str
+    match: str
+    last_status: Literal["completed", "failed", "cancelled", "unknown", "missed", "skipped"]
+    owner: str
+    start_time: str
+    status: Literal["scheduled", "waiting", "paused", "queued", "running", "completed", "failed", "cancelled", "missed", "skipped",
+            "unknown", "retrying", "sleeping", "cancelling"]
+    counted_as: Literal["running", "retrying", "sleeping", "waiting", "scheduled", "paused"]
+    error: str
+    queue: str
+    job_type: str
+    paused: bool
+    alerts: Literal[False]
+    recurring: bool
+    deleted: bool
+
+
+class OperationsPreviewResponseCancelEffects(TypedDict, total=False):
+    hooks: int
+    descendants: int
+    descendant_hooks: int
+    possible_hooks: int
+    parents: int
+    group_items: int
+
+
 class _OperationsPreviewResponseRequired(TypedDict):
     total: int
     refused: int
@@ -2762,7 +3972,7 @@ class _OperationsPreviewResponseRequired(TypedDict):
 
 
 class _OperationsPreviewResponseOptional(TypedDict, total=False):
-    cancel_effects: JobCancelEffects
+    cancel_effects: OperationsPreviewResponseCancelEffects
     cursor: str
 
 
@@ -2893,11 +4103,32 @@ class ClusterBodiesResponseMembersItem(_ClusterBodiesResponseMembersItemRequired
     pass
 
 
+ClusterBodiesResponseScarce = TypedDict("ClusterBodiesResponseScarce", {
+    "jobs": int,
+    "from": str,
+    "to": str,
+})
+
+
+ClusterBodiesResponseLost = TypedDict("ClusterBodiesResponseLost", {
+    "jobs": int,
+    "from": str,
+    "to": str,
+})
+
+
+ClusterBodiesResponseGivenUp = TypedDict("ClusterBodiesResponseGivenUp", {
+    "jobs": int,
+    "from": str,
+    "to": str,
+})
+
+
 class _ClusterBodiesResponseRequired(TypedDict):
     members: list[ClusterBodiesResponseMembersItem]
     scarce: Optional[ClusterBodiesResponseScarce]
-    lost: Optional[ClusterBodiesResponseScarce]
-    given_up: Optional[ClusterBodiesResponseScarce]
+    lost: Optional[ClusterBodiesResponseLost]
+    given_up: Optional[ClusterBodiesResponseGivenUp]
 
 
 class _ClusterBodiesResponseOptional(TypedDict, total=False):
@@ -2909,9 +4140,16 @@ class ClusterBodiesResponse(_ClusterBodiesResponseRequired, _ClusterBodiesRespon
     pass
 
 
+ClusterBodiesGiveUpResponseGivenUp = TypedDict("ClusterBodiesGiveUpResponseGivenUp", {
+    "jobs": int,
+    "from": str,
+    "to": str,
+})
+
+
 class _ClusterBodiesGiveUpResponseRequired(TypedDict):
     status: Literal["changed"]
-    given_up: Optional[ClusterBodiesResponseScarce]
+    given_up: Optional[ClusterBodiesGiveUpResponseGivenUp]
 
 
 class _ClusterBodiesGiveUpResponseOptional(TypedDict, total=False):
@@ -2933,6 +4171,11 @@ class ClusterSpaceResponseWaiting(TypedDict):
     bytes: int
 
 
+class ClusterSpaceResponseDeadLetters(TypedDict):
+    jobs: int
+    bytes: int
+
+
 class _ClusterSpaceResponseRequired(TypedDict):
     days: list[ClusterSpaceResponseDaysItem]
     dropping_bytes: int
@@ -2942,7 +4185,7 @@ class _ClusterSpaceResponseRequired(TypedDict):
 
 class _ClusterSpaceResponseOptional(TypedDict, total=False):
     waiting: ClusterSpaceResponseWaiting
-    dead_letters: ClusterSpaceResponseWaiting
+    dead_letters: ClusterSpaceResponseDeadLetters
     moving: bool
 
 
@@ -3082,6 +4325,15 @@ class SecretsListItem(TypedDict):
     updated_by: str
 
 
+class SecretsGetResponse(TypedDict):
+    name: str
+    namespace: str
+    revision: int
+    readable: bool
+    updated_at: str
+    updated_by: str
+
+
 class SecretsSetResponse(TypedDict):
     name: str
     namespace: str
@@ -3092,6 +4344,11 @@ class SecretsRemoveResponse(TypedDict):
     status: Literal["deleted"]
     name: str
     namespace: str
+
+
+class CalendarsListResponseItemNeverDue(TypedDict):
+    count: int
+    job_ids: list[str]
 
 
 class _CalendarsListResponseItemNextItemRequired(TypedDict):
@@ -3123,19 +4380,81 @@ class CalendarsListResponseItem(_CalendarsListResponseItemRequired, _CalendarsLi
     pass
 
 
+class CalendarsGetResponseNeverDue(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+class _CalendarsGetResponseDatesItemRequired(TypedDict):
+    date: str
+
+
+class _CalendarsGetResponseDatesItemOptional(TypedDict, total=False):
+    name: str
+
+
+class CalendarsGetResponseDatesItem(_CalendarsGetResponseDatesItemRequired, _CalendarsGetResponseDatesItemOptional):
+    pass
+
+
 class _CalendarsGetResponseRequired(TypedDict):
     name: str
     weekend: list[str]
     updated_at: str
     updated_by: str
-    dates: list[CalendarsListResponseItemNextItem]
+    dates: list[CalendarsGetResponseDatesItem]
 
 
 class _CalendarsGetResponseOptional(TypedDict, total=False):
-    never_due: CalendarsListResponseItemNeverDue
+    never_due: CalendarsGetResponseNeverDue
 
 
 class CalendarsGetResponse(_CalendarsGetResponseRequired, _CalendarsGetResponseOptional):
+    pass
+
+
+class _CalendarsSetDatesItemRequired(TypedDict):
+    date: str
+
+
+class _CalendarsSetDatesItemOptional(TypedDict, total=False):
+    name: str
+
+
+class CalendarsSetDatesItem(_CalendarsSetDatesItemRequired, _CalendarsSetDatesItemOptional):
+    pass
+
+
+class CalendarsSetResponseNeverDue(TypedDict):
+    count: int
+    job_ids: list[str]
+
+
+class _CalendarsSetResponseDatesItemRequired(TypedDict):
+    date: str
+
+
+class _CalendarsSetResponseDatesItemOptional(TypedDict, total=False):
+    name: str
+
+
+class CalendarsSetResponseDatesItem(_CalendarsSetResponseDatesItemRequired, _CalendarsSetResponseDatesItemOptional):
+    pass
+
+
+class _CalendarsSetResponseRequired(TypedDict):
+    name: str
+    weekend: list[str]
+    updated_at: str
+    updated_by: str
+    dates: list[CalendarsSetResponseDatesItem]
+
+
+class _CalendarsSetResponseOptional(TypedDict, total=False):
+    never_due: CalendarsSetResponseNeverDue
+
+
+class CalendarsSetResponse(_CalendarsSetResponseRequired, _CalendarsSetResponseOptional):
     pass
 
 
@@ -3149,12 +4468,17 @@ class BackupsGetResponseProblem(TypedDict):
     command: str
 
 
+class BackupsGetResponseScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
 class BackupsGetResponseSchedule(TypedDict, total=False):
     every: str
     cron: str
     timezone: str
     anchor: str
-    dst: ScheduleDst
+    dst: BackupsGetResponseScheduleDst
 
 
 class _BackupsGetResponseLastBackupRequired(TypedDict):
@@ -3200,9 +4524,144 @@ class BackupsGetResponse(_BackupsGetResponseRequired, _BackupsGetResponseOptiona
     pass
 
 
+class BackupsScheduleScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class BackupsScheduleSchedule(TypedDict, total=False):
+    every: str
+    cron: str
+    timezone: str
+    anchor: str
+    dst: BackupsScheduleScheduleDst
+
+
 class BackupsScheduleCredentials(TypedDict):
     access_key_id: str
     secret_access_key: str
+
+
+class BackupsScheduleResponseProblem(TypedDict):
+    text: str
+    command: str
+
+
+class BackupsScheduleResponseScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class BackupsScheduleResponseSchedule(TypedDict, total=False):
+    every: str
+    cron: str
+    timezone: str
+    anchor: str
+    dst: BackupsScheduleResponseScheduleDst
+
+
+class _BackupsScheduleResponseLastBackupRequired(TypedDict):
+    started_at: str
+    node_id: str
+    location: str
+    bytes: int
+
+
+class _BackupsScheduleResponseLastBackupOptional(TypedDict, total=False):
+    shared_bytes: int
+    uploaded_bytes: int
+    warning: str
+
+
+class BackupsScheduleResponseLastBackup(_BackupsScheduleResponseLastBackupRequired, _BackupsScheduleResponseLastBackupOptional):
+    pass
+
+
+class _BackupsScheduleResponseRequired(TypedDict):
+    status: Literal["off", "ok", "pending", "paused", "failed", "overdue"]
+
+
+class _BackupsScheduleResponseOptional(TypedDict, total=False):
+    problem: BackupsScheduleResponseProblem
+    error: str
+    job_id: str
+    to: str
+    schedule: BackupsScheduleResponseSchedule
+    schedule_text: str
+    keep: int
+    bodies: bool
+    incremental: bool
+    node: str
+    timeout: str
+    endpoint: str
+    region: str
+    next_run: str
+    last_backup: BackupsScheduleResponseLastBackup
+
+
+class BackupsScheduleResponse(_BackupsScheduleResponseRequired, _BackupsScheduleResponseOptional):
+    pass
+
+
+class BackupsOffResponseProblem(TypedDict):
+    text: str
+    command: str
+
+
+class BackupsOffResponseScheduleDst(TypedDict, total=False):
+    gap: Literal["run_at_gap_end", "skip"]
+    overlap: Literal["first", "second", "both"]
+
+
+class BackupsOffResponseSchedule(TypedDict, total=False):
+    every: str
+    cron: str
+    timezone: str
+    anchor: str
+    dst: BackupsOffResponseScheduleDst
+
+
+class _BackupsOffResponseLastBackupRequired(TypedDict):
+    started_at: str
+    node_id: str
+    location: str
+    bytes: int
+
+
+class _BackupsOffResponseLastBackupOptional(TypedDict, total=False):
+    shared_bytes: int
+    uploaded_bytes: int
+    warning: str
+
+
+class BackupsOffResponseLastBackup(_BackupsOffResponseLastBackupRequired, _BackupsOffResponseLastBackupOptional):
+    pass
+
+
+class _BackupsOffResponseRequired(TypedDict):
+    status: Literal["off", "ok", "pending", "paused", "failed", "overdue"]
+
+
+class _BackupsOffResponseOptional(TypedDict, total=False):
+    problem: BackupsOffResponseProblem
+    error: str
+    job_id: str
+    to: str
+    schedule: BackupsOffResponseSchedule
+    schedule_text: str
+    keep: int
+    bodies: bool
+    incremental: bool
+    node: str
+    timeout: str
+    endpoint: str
+    region: str
+    next_run: str
+    last_backup: BackupsOffResponseLastBackup
+
+
+class BackupsOffResponse(_BackupsOffResponseRequired, _BackupsOffResponseOptional):
+    pass
 
 
 class WorkersDemandResponse(TypedDict):
@@ -3297,4 +4756,16 @@ class _LivezResponseOptional(TypedDict, total=False):
 
 
 class LivezResponse(_LivezResponseRequired, _LivezResponseOptional):
+    pass
+
+
+class _ReadyzResponseRequired(TypedDict):
+    status: Literal["ok"]
+
+
+class _ReadyzResponseOptional(TypedDict, total=False):
+    note: str
+
+
+class ReadyzResponse(_ReadyzResponseRequired, _ReadyzResponseOptional):
     pass
