@@ -137,7 +137,10 @@ class Runner:
             self._queue.put(None)
 
     def work(self) -> None:
-        run = partial(self._call, self._context.copy().run(StartingContext, open_caches)) if self._pool is None else self._pool.run
+        if self._pool is not None:
+            run = self._pool.run
+        else:
+            run = partial(self._call, self._context.copy().run(StartingContext, open_caches))
         while (attempt := self._queue.get()) is not None:
             why = self._obstacle(attempt) if self._obstacle else None
             self._ended(attempt._declined(why) if why else run(attempt))

@@ -132,7 +132,8 @@ class TestPawl(Pawl):
             raise refusal
         if not self.status(job_id, receipt=receipt).done:
             caller = StartingContext()
-            self._watched[job_id] = on_progress and (lambda progress: caller.copy().run(on_progress, progress))
+            show = on_progress or (lambda _: None)
+            self._watched[job_id] = on_progress and (lambda progress: caller.copy().run(show, progress))
             try:
                 self.advance()
             finally:
