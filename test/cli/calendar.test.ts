@@ -126,7 +126,7 @@ test("an invalid file is rejected, and the event is named", () => {
     [file(["DTSTART;VALUE=DATE:20260230"]), /^event 1: invalid date 20260230/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=HOURLY"]), /^event 1: FREQ=HOURLY needs a DTSTART with a time/],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;RSCALE=CHINESE"]), /^event 1: RRULE has "RSCALE", which isn't supported/],
-    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=WEEKLY;BYDAY=2MO"]), /^event 1: RFC 5545 says that /],
+    [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=WEEKLY;BYDAY=2MO"]), /^event 1: RFC 5545 doesn't allow /],
     [file(["DTSTART;VALUE=DATE:20260101", "RRULE:FREQ=YEARLY;UNTIL=soon"]), /^event 1: invalid date soon/],
     [file(["DTSTART;VALUE=DATE:20260101", "EXRULE:FREQ=YEARLY"]), /^event 1: Pawl can't read EXRULE/],
     [file(["DTSTART;VALUE=DATE:20250101", "RRULE:FREQ=DAILY"]), /^event 1: with this event, the calendar has more than 4096 days off/],
