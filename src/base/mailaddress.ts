@@ -3,14 +3,12 @@
 export type MailAddress = { readonly name: string; readonly address: string };
 
 const ADDRESS = /^[^\s\p{Cc}@<>(),;:\\"[\]]{1,64}@[\p{L}\p{N}](?:[\p{L}\p{N}.-]{0,252}[\p{L}\p{N}])?$/u;
-const NAMED = /^(?:"([^"\p{Cc}]*)"|([^"<>\p{Cc}]*))\s*<([^<>]*)>$/u;
+/** No space can match in two places, which would take quadratic time. */
+const NAMED = /^(?:"([^"\p{Cc}]*)"\s*|([^"<>\p{Cc}]*)(?:[\t-\r]\s*)?)<([^<>]*)>$/u;
 /** Matches the text between commas outside quotes. */
 const PART = /(?:"[^"]*(?:"|$)|[^",])+/g;
-/** The longest line that a message's header can have. */
-const MAX_CHARS = 998;
 
 export function parseMailAddress(text: string): MailAddress | undefined {
-  if (text.length > MAX_CHARS) return undefined;
   const named = NAMED.exec(text.trim());
   const address = named?.[3] ?? text.trim();
   return ADDRESS.test(address) ? { name: (named?.[1] ?? named?.[2] ?? "").trim(), address } : undefined;
