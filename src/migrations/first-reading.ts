@@ -45,7 +45,8 @@ export function firstReading(text: string): CronFields | undefined {
 
 /**
  * The cron-parser of version 1 put a number in a name's place wherever it stood, took any JavaScript number after `#`, and had no `W`.
- * Today's differs in all three, so it gets none of them, nor an H, for which it would pick a random value. `nth` is the number after `#`, or 0.
+ * Today's differs in all three, so it gets none of them. Nor does it get an H, for which it would pick a random value.
+ * `nth` is the number after `#`, or 0.
  */
 function inPlainTerms(raw: readonly string[]): { readonly text: string; readonly nth: number } | undefined {
   const [month = "", dayOfWeek = ""] = raw.slice(4);

@@ -62,10 +62,10 @@ test("it waits for as long as the copy gains, through silence and an election", 
 });
 
 test("a retry joins the wait, and learns what a stalled copy has lost", async () => {
-  const { backend, pass, begin } = await copyingFrom("n2");
+  const { backend, force, pass, begin } = await copyingFrom("n2");
   await begin();
   await pass(15);
-  const { answer } = await begin();
+  const answer = force();
   await pass(STALL_SECONDS + 2);
   assert.deepEqual((await answer).bodies_lost, { jobs: 100, from: "1970-01-01T00:00:00.000Z", to: "1970-01-02T00:00:00.000Z" });
   assert.equal(backend.membership.length, 1);
