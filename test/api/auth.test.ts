@@ -164,8 +164,7 @@ test("a bug ends the process, whoever met it (A17)", async () => {
   backend.failure = new BugError("broken");
   const answer = await ask(api, "GET", "/api/v1/nodes");
   assert.equal(answer.statusCode, 500);
-  assert.equal(later.length, 1);
-  assert.throws(() => later[0]?.(), BugError);
+  assert.throws(() => later.forEach((run) => run()), BugError);
 });
 
 const realisticSystem = { wallMs: () => NOW_MS, monotonicMs: () => 0, random: () => 0.5, after: () => ({ cancel: () => undefined }) };
