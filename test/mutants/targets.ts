@@ -57,7 +57,7 @@ export const targets: readonly Mutant[] = [
   mutant("H58g", "a plan sorts a whole backlog before it serves others", waitTests, {
     file: unanswered, find: "if (budget.leftBytes <= 0) return undefined;", put: "",
   }),
-  mutant("H58f", "a node frees any number of slots", siteTests, {
+  mutant("H58f", "a node frees any number of slots", waitTests, {
     file: unanswered, find: "Math.min(unanswered.get(node.session) ?? 0, freedMaxOf(node))", put: "unanswered.get(node.session) ?? 0",
   }),
   mutant("H58f", "a request frees its slot again when it ends", waitTests, {
