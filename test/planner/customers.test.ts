@@ -320,7 +320,7 @@ test("in random fair queues, no key starts twice while another waits", (t) => {
   const usual = limits.openKeyLinesMax;
   const fixed = sized(2, 12);
   let counted = 0;
-  for (const seed of seeds(fixed, { failed: [15_457_156, 3_278_118, 7_500_409, 12_028_808, 137] })) {
+  for (const seed of seeds(fixed, { failed: [15_457_156, 3_278_118, 7_500_409, 12_028_808, 137, 16_453_222] })) {
     Object.assign(limits, { openKeyLinesMax: [1, usual, 2][seed % 3] });
     try {
       counted += playFairly(seed);

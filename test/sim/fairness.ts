@@ -41,7 +41,7 @@ export class Fairness {
     );
     const fullKeys = new Set(full.map(({ job }) => state.keyOf(job)));
     for (const { job, shared } of waiters) {
-      if (!shared.queue.isFair || fullKeys.has(state.keyOf(job))) continue;
+      if (!shared.queue.isFair || fullKeys.has(state.keyOf(job)) || isBehindBackoff(state, job)) continue;
       const name = this.nameOf(job);
       const { fromIndex = state.appliedIndex + this.entriesInFlight, ahead = new Set<string>() } = before.get(name) ?? {};
       this.waits.set(name, { key: state.keyOf(job), fromIndex, ahead, classes: [...(this.waits.get(name)?.classes ?? []), shared] });
@@ -70,6 +70,18 @@ export class Fairness {
     const { queue, lane } = this.state.classOf(job);
     return `${queue.name} ${lane} ${keyNameOf(this.state, job) ?? "no key"}`;
   }
+}
+
+/** A run keeps its place in its key's order during a backoff (H46). */
+function isBehindBackoff(state: State, job: number): boolean {
+  const { live, clockMs } = state;
+  const key = state.keyOf(job);
+  if (key === undefined || state.keptPlaces.withKey(key).size === 0) return false;
+  for (let slot = live.pool.nextUsed(0); slot !== 0; slot = live.pool.nextUsed(slot)) {
+    if (state.keyOf(live.job[slot] as number) === key && live.awaitsAttempt(slot) && (live.timerAtMs[slot] as number) > clockMs)
+      return true;
+  }
+  return false;
 }
 
 function isUsedUp(state: State, shared: ShardClass, key: KeyId): boolean {
