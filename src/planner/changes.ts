@@ -147,6 +147,12 @@ function planJobChange(
   return { settle: settle ? joinBytes(settle, withdrawn) : withdrawn, command: updateCommand(state, change, ref, key, nowMs, settle) };
 }
 
+/** Apply may parse or rewrite a job's whole definition for a command of a few bytes, so the definition counts toward the entry's size. */
+export function bytesRewrittenBy(state: State, change: Plannable): number {
+  const job = change.kind === "wake_job" || change.kind === "trigger" || change.kind === "cancel" ? findJob(state, change.jobId) : 0;
+  return job === 0 ? 0 : definitionOf(state, job).specJson.length;
+}
+
 /** 0 when there is none, or when it is no longer what the change was made from (G2). */
 function jobOf(state: State, change: JobChange): number {
   const job = findJob(state, change.jobId);
