@@ -34,16 +34,16 @@ export const operationLimits = {
   verdictsKeptMax: 131_072,
 
   /**
-   * How many plain jobs one step handles, so that it is applied within about two milliseconds. A job with a large definition, runs,
+   * How many plain jobs one step handles, so that it is applied within a few milliseconds. A job with a large definition, runs,
    * copies or dependents counts as several. `countedPerStepMax` is for dry runs.
    */
   pausedPerStepMax: 4_096,
   resumedPerStepMax: 1_024,
   triggeredPerStepMax: 128,
-  cancelledPerStepMax: 32,
+  cancelledPerStepMax: 64,
   countedPerStepMax: 65_536,
   /** This much of a definition, or this many unfinished runs or dependencies, count as another job. */
-  stepBytesPerJob: 8_192,
+  stepBytesPerJob: 4_096,
   stepRunsPerJob: 4,
   /** The maximum size of a step's encoded job list. Consecutive jobs are encoded as a single item. */
   stepMaxBytes: 65_536,
@@ -54,6 +54,10 @@ export const operationLimits = {
    * that scan or step took (cluster/upkeep/rest.ts).
    */
   operationSliceMs: 1.5,
+  /** Between long turns, a slice grows up to this, so that operations keep their share. */
+  operationSliceMaxMs: 4,
+  /** At most this much of an entry's time is put down to a full step. The rest is other work's. */
+  operationStepMs: 5,
   operationRestTimes: 8,
   operationRestMaxMs: 100,
   /** A follower that lacks more entries than this makes operations rest in full. */

@@ -356,7 +356,7 @@ function hurried(cluster: Cluster): { monotonicMs(): number } {
   return {
     monotonicMs() {
       if (tickMs !== cluster.nowMs) [tickMs, readings] = [cluster.nowMs, 0];
-      return tickMs + readings++ * limits.operationSliceMs;
+      return tickMs + readings++ * limits.operationSliceMaxMs;
     },
   };
 }
@@ -368,7 +368,7 @@ test("a slice ends on time when the matching jobs are far apart", () => {
   const number = cluster.begin({ action: "resume", select: { status: "paused" } });
   const late = hurried(cluster);
   cluster.runner = new OperationRunner({ state, cold: coldOf(cluster.machine) }, new ScheduleBook(state), late, assert.ifError);
-  for (const nowMs of [0, limits.operationWaitMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);
+  for (const nowMs of [0, limits.operationWaitMs + limits.operationRestMaxMs]) cluster.runner.tick((cluster.nowMs = nowMs), NOON);
   cluster.apply(cluster.take());
   assert.equal(cluster.of(number).done, 2);
 });

@@ -39,6 +39,7 @@ type PreparedStep = {
   readonly command: Extract<Command, { kind: "step" | "finish" }>;
   readonly jobs: readonly number[];
   readonly count: number;
+  readonly share?: number;
 };
 type PartialStep = {
   readonly number: number;
@@ -202,7 +203,7 @@ export class OperationRunner {
     this.isSent = false;
     if (lot === undefined) return;
     const nowMs = this.system.monotonicMs();
-    this.rest = new Rest(nowMs, this.lookedMs + appliedInMs);
+    this.rest = new Rest(nowMs, this.lookedMs + Math.min(appliedInMs, (lot.share ?? 1) * limits.operationStepMs));
     const { number } = lot.command;
     const operation = state.operations.rows.get(number);
     if (operation?.endedAtMs === 0 && operation.rate !== undefined) {
@@ -264,7 +265,7 @@ export class OperationRunner {
     const max = Math.min(this.mostOf(operation), fitting);
     const selector = new JobSelector(this.state, operation, initiator.rights, this.allowance);
     const gathering = { operation, partial, selector, max };
-    const isOver = this.gather(gathering, this.system.monotonicMs() + limits.operationSliceMs, clockMs);
+    const isOver = this.gather(gathering, this.system.monotonicMs() + this.rest.sliceMs(nowMs), clockMs);
     const { runs, jobs, next, sinceMs } = partial;
     const waitsMs = runs.count === 0 ? limits.operationQuietMs : limits.operationWaitMs;
     this.gathered = partial;
@@ -274,7 +275,7 @@ export class OperationRunner {
     this.noteMoved(operation, () => jobs.reduce((sum, job) => sum + bytesOf(job), 0));
     const { count } = runs;
     const step = { kind: "step", number, at, next: String(next), isLast: isOver, rights: initiator.since, items: runs.take() } as const;
-    return { command: step, jobs, count };
+    return { command: step, jobs, count, share: partial.share };
   }
 
   /** Adds matching jobs to the step. Returns whether the scan reached its end. */
@@ -407,7 +408,7 @@ export class OperationRunner {
     this.noteMoved(operation, () => bytes);
     this.letterRows = Math.min(limits.pageMax, Math.max(limits.cancelledPerStepMax, left > 0 ? 4 * scanned : scanned));
     const [items, isLast] = [encodeLetters(letters), isLastPage && scanned === rows.length];
-    return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length };
+    return { command: { kind: "step", number, at, next, isLast, rights: initiator.since, items }, jobs: [], count: letters.length, share };
   }
 }
 

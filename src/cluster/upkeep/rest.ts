@@ -22,6 +22,11 @@ export class Rest {
     this.workedMs = workedMs;
   }
 
+  /** How long the slice after it may be. */
+  sliceMs(nowMs: number): number {
+    return Math.min(limits.operationSliceMaxMs, Math.max(limits.operationSliceMs, (nowMs - this.beganAtMs) / limits.operationRestTimes));
+  }
+
   /** It never ends in its own turn, because the requests that arrived during the work are read only after that. */
   endsAtMs(nowMs: number, { isQuiet, idleMs }: Load): number {
     const { beganAtMs, workedMs } = this;
