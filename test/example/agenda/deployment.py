@@ -47,6 +47,7 @@ class Deployment:
         self.kills = Counter()
         self._jumps = [(0, 0)]
         self._processes = {}
+        self._log_starts = {}
         # The attempts that had started before a second began can all arrive within it.
         self.provider = Provider(self.now, rate + len(WORKERS) * CONCURRENCY)
         self.database = connect()
@@ -84,6 +85,7 @@ class Deployment:
     def start(self, *names):
         for name in names:
             with open(Path(self.setup["folder"], f"{name}.log"), "a") as log:
+                self._log_starts[name] = log.tell()
                 command, env = self._command(name)
                 env = {**os.environ, "LD_PRELOAD": self.setup["faketime"], "FAKETIME": f"{self._jumps[-1][1]:+}", **env}
                 command = ["setpriv", "--pdeathsig", "KILL", *command]
@@ -112,9 +114,16 @@ class Deployment:
         self.kills[name.partition("-")[0]] += 1
 
     def stop(self, *names):
-        for process in [self._processes.pop(name) for name in names]:
+        for name in names:
+            # A worker that is still starting doesn't handle the signal yet.
+            until(f"{name} has connected", lambda: self.check_alive() or "connected to" in self._log_since_start(name))
+            process = self._processes.pop(name)
             process.terminate()
-            assert process.wait(PATIENCE_SECONDS) == 0
+            code = process.wait(PATIENCE_SECONDS)
+            assert code == 0, f"{name} exited with {code}:\n{self._log_since_start(name)[-3000:]}"
+
+    def _log_since_start(self, name):
+        return Path(self.setup["folder"], f"{name}.log").read_bytes()[self._log_starts[name] :].decode()
 
     def close(self):
         for name in [*self._processes]:
