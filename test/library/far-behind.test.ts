@@ -8,7 +8,6 @@ import { ID, Reminders, timezone } from "./reminders.ts";
 
 const daily = { rrule: ["DTSTART:20270101T090000", "RRULE:FREQ=DAILY"], timezone };
 const quarters = { rrule: ["DTSTART:20260101T000000", "RRULE:FREQ=HOURLY;BYMINUTE=0,15,30,45"], timezone, before: "5m" };
-const FIVE_DAYS_AGO = "2027-02-24T07:00:00Z";
 
 async function history({ pawl }: Reminders): Promise<Execution[]> {
   return (await Array.fromAsync(pawl.client.executions.list({ job_id: ID }))).toReversed();
@@ -16,18 +15,19 @@ async function history({ pawl }: Reminders): Promise<Execution[]> {
 
 await test("the time between as_of and a series' arrival is a break, so its misfire policy decides", async () => {
   const cases: [NewJob["misfire"], string[]][] = [
-    [undefined, ["02-28"]],
+    [undefined, ["03-06"]],
     [{ policy: "skip" }, []],
     [{ policy: "fire_once_within" }, []],
-    [{ policy: "fire_all", max: 3 }, ["02-26", "02-27", "02-28"]],
+    [{ policy: "fire_all", max: 3 }, ["03-04", "03-05", "03-06"]],
   ];
   for (const [misfire, days] of cases) {
     for (const before of [{ before: "10m" }, {}]) {
       for (const isNew of [true, false]) {
         await using reminders = await Reminders.start();
         if (!isNew) await reminders.set({ rrule: ["DTSTART:20280101T090000"], timezone });
-        await reminders.pawl.advance("5m");
-        await reminders.set({ ...daily, ...before, as_of: FIVE_DAYS_AGO }, misfire && { misfire });
+        // The cluster must be older than as_of, or its own start would end a break.
+        await reminders.until("03-07 08:00");
+        await reminders.set({ ...daily, ...before, as_of: "2027-03-02T07:00:00Z" }, misfire && { misfire });
         assert.deepEqual(
           reminders.attempts.map((attempt) => attempt.slice(-11, -6)),
           days,
