@@ -66,9 +66,12 @@ export async function failCrates(filler: Filler, { pawl, phase, pallet, crate }:
 }
 
 export async function hookOf(filler: Filler, { namespace }: Yard, name: "Failure" | "Cancel"): Promise<string> {
-  const found = await filler.send<readonly Row[]>("GET", `/jobs?prefix=${namespace}:sale:refunded`);
-  const hook = found.find((job) => String(job["job_id"]).includes(`~on${name}.`));
-  return String((hook ?? assert.fail(`there is no on${name} hook`))["job_id"]);
+  // On a busy machine, the first page can end before the hook.
+  const hook = await until(`the on${name} hook is listed`, WAIT_MAX_MS, async () => {
+    const found = await filler.send<readonly Row[]>("GET", `/jobs?prefix=${namespace}:sale:refunded`);
+    return found.find((job) => String(job["job_id"]).includes(`~on${name}.`));
+  });
+  return String(hook["job_id"]);
 }
 
 /** Makes `onCancel` due while `onFailure` runs, and lets that end once the other waits for it, or has wrongly started. */
