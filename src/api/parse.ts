@@ -168,7 +168,7 @@ function classOf(body: NewJobBody, kind: WhenSpec["kind"], hasPayload: boolean):
 
 function newClass(body: NewJobBody, kind: WhenSpec["kind"], hasPayload: boolean): ClassSpec {
   const { job_type: jobType, namespace = "default" } = body;
-  const { concurrencyKey: key, queue = usualQueue(namespace), everyNode, hasLargeValues, ...named } = policiesOf(body);
+  const { concurrencyKey: key, queue = usualQueue(namespace), everyNode, ...named } = policiesOf(body);
   if (named.resources !== undefined && named.resources.cpuMilli + named.resources.memoryMib === 0) {
     throw refused("resources", 'needs a CPU or memory amount, like {"cpu": 0.5, "memory_mb": 512}');
   }
@@ -179,7 +179,6 @@ function newClass(body: NewJobBody, kind: WhenSpec["kind"], hasPayload: boolean)
     ...(queue !== undefined && !(isDefault && queue === DEFAULT_QUEUE) && { queue }),
     ...(!isDefault && { namespace }),
     ...(everyNode && { everyNode }),
-    ...(hasLargeValues && { hasLargeValues }),
   };
 }
 

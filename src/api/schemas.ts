@@ -13,7 +13,7 @@ import { holidayPolicies, weekdayNames } from "../schedule/holidays.ts";
 import { changeableShapes, duration, LABEL_KEY_CHARS, labelsUpTo, newShapes, shapeOf } from "./job-input/field-schemas.ts";
 import { BACKUP_JOB, SYSTEM_NAMESPACE } from "../definition/backup-job.ts";
 import { jobSorts, runSorts } from "../jobs/views/filters.ts";
-import { consistency } from "../protocol/schema-parts.ts";
+import { consistency, unlisted } from "../protocol/schema-parts.ts";
 import { HOOK_ID_SUFFIX } from "../base/abilities.ts";
 import { waitKinds } from "../definition/actions.ts";
 import { countedStatuses } from "../jobs/places.ts";
@@ -24,9 +24,11 @@ const JOB_ID = `^(?!\\.{1,2}$)${JOB_ID_CHARS}$`;
 
 /** Fields of the job model that this version does not have: refused as such (422), so that nobody believes they work. */
 export const laterFields: ReadonlySet<string> = new Set();
-/** Fields that others have for what is done in another way here. */
+/** Fields that others have, or earlier releases had, for what is done in another way here. */
 export const otherWays: Readonly<Record<string, string>> = {
   notify: "jobs don't have their own notifications; create an alert that matches them with `pawl alert add --on failed`",
+  large_values: "no longer exists, because every job has the larger limits; remove it",
+  overrun_types: "no longer exists, because Pawl waits for every handler after a timeout; remove it",
 };
 
 const closed = { additionalProperties: false } as const;
@@ -414,7 +416,6 @@ const previewedRedrive = {
   preview_steps: optional(Type.Enum(["resume", "fresh"], { description: "That redrive's `steps`" })),
   preview_retry: optional(Type.String({ minLength: 1, description: "Its `retry`, with one name per line" })),
   preview_force: optional(Type.Boolean({ description: "Its `force`" })),
-  preview_large_values: optional(Type.Boolean({ description: "Its `large_values`" })),
 };
 export const deadLettersQuery = input({ ...page, ...ofDeadLetters, sort: byFailure, ...previewedRedrive });
 const BY_TYPE = "Group by job type first, and also mask URLs, addresses and times";
@@ -428,8 +429,7 @@ const retrySteps = optional(Type.Array(Type.String({ minLength: 1, maxLength: li
   minItems: 1, maxItems: limits.stepsMax, description: "Resumes, and runs these steps again although their failures are stored",
 }));
 const forceRedrive = optional(Type.Boolean({ description: "Redrives a workflow although it may have been undone" }));
-const enlarge = optional(Type.Boolean({ description: "Does nothing" }));
-const redriveChoice = { steps, retry: retrySteps, force: forceRedrive, large_values: enlarge };
+const redriveChoice = { steps, retry: retrySteps, force: forceRedrive };
 export const redrive = input({ execution_id: optional(executionId), ...redriveChoice });
 export const executionRedrive = input(redriveChoice);
 export const redrives = input({
@@ -451,6 +451,8 @@ export const logsQuery = input({
 export const anyQuery = Type.Object({});
 export const newCode = input({ valid_minutes: optional(Type.Integer({ minimum: 1, maximum: 1_440 })) });
 
+/** The libraries of 0.8.0 send this with every bulk cancel. No filter selects an alert anyway. */
+const sentByOlderLibraries = { alerts: optional(Type.Boolean({ enum: [false], ...unlisted })) };
 const ROOM = "Jobs per second. Default: as fast as other work allows";
 export const newOperation = input({
   action: Type.Enum([...bulkActions], {
@@ -471,9 +473,9 @@ export const newOperation = input({
     queue: optional(queueName),
     job_type: optional(jobType),
     paused: optional(Type.Boolean({ description: "true selects only paused jobs, which trigger, wake and redrive otherwise leave out" })),
-    alerts: optional(Type.Boolean({ enum: [false], description: "Has no effect, because no filter selects an alert" })),
     recurring: optional(Type.Boolean({ description: "For cancel: false leaves out recurring jobs" })),
     deleted: optional(Type.Boolean({ description: "For cancel: true also stops the attempts that deleted jobs have left running" })),
+    ...(sentByOlderLibraries as object),
   }),
   all: optional(Type.Boolean({ description: "Required if `select` is empty" })),
   rate: optional(Type.Integer({ minimum: 1, maximum: limits.operationRateMax, description: ROOM })),
@@ -483,7 +485,6 @@ export const newOperation = input({
   final: optional(Type.Boolean({ description: "For cancel: keep the ids taken, and also cancel failed jobs, with a workflow's onCancel" })),
   steps,
   force: forceRedrive,
-  large_values: enlarge,
   reason: optional(Type.String({ maxLength: limits.descriptionMaxChars, description: "For put_aside: stored with each execution" })),
 });
 export const backfill = input({

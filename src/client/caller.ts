@@ -268,7 +268,7 @@ export class Caller {
   }
 
   /** Ordinary responses name no version, so this asks for it. Once a server has turned out to be new enough, it asks no more. */
-  async refusalIfOld(signal: AbortSignal | undefined, server: string = this.server): Promise<PawlError | undefined> {
+  private async refusalIfOld(signal: AbortSignal | undefined, server: string): Promise<PawlError | undefined> {
     if (this.isNewEnough) return undefined;
     const request = this.send({ method: "GET", path: CHECK_PATH }, { read: textOf, copy: 0, maybeDone: false }, server, signal);
     // A simulated cluster throws, because it lacks this route.

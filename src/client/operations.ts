@@ -28,9 +28,7 @@ export type OperationCalls = {
   /** Starts an operation, which runs in the background and survives leader changes. Poll `get` for progress. */
   begin(operation: OperationRequest, options?: ChangeOptions): Promise<Operation>;
   /** Counts the jobs that an operation would change, and names some of them. */
-  preview(
-    operation: Pick<OperationRequest, "action" | "select" | "steps" | "force" | "large_values" | "dependants" | "final">,
-  ): Promise<OperationPreview>;
+  preview(operation: Pick<OperationRequest, "action" | "select" | "steps" | "force" | "dependants" | "final">): Promise<OperationPreview>;
   /** Lists operations that are running or ended in the last day, newest first. */
   list(): Promise<Operation[]>;
   get(id: string): Promise<Operation>;
@@ -43,14 +41,9 @@ export function operationCalls(json: <T>(call: ClientCall) => Promise<T>): Opera
   return {
     begin: (operation, options) =>
       json({ method: "POST", path: PATH, body: operation, change: true, idempotencyKey: options?.idempotencyKey }),
-    preview: ({ action, select, steps, force, large_values, dependants, final }) =>
+    preview: ({ action, select, steps, force, dependants, final }) =>
       completed<OperationPreview>(
-        (cursor) =>
-          json({
-            method: "POST",
-            path: `${PATH}/preview`,
-            body: { action, select, steps, force, large_values, dependants, final, cursor },
-          }),
+        (cursor) => json({ method: "POST", path: `${PATH}/preview`, body: { action, select, steps, force, dependants, final, cursor } }),
         (known, part) => ({
           ...part,
           sample: [...known.sample, ...part.sample].slice(0, limits.previewSampleMax),

@@ -2,6 +2,6 @@
 
 import type { RedriveOptions } from "./types.ts";
 
-export function redriveFields({ steps, retry, force, large_values }: RedriveOptions): object {
-  return { steps, retry, force, large_values };
+export function redriveFields({ steps, retry, force }: RedriveOptions): object {
+  return { steps, retry, force };
 }

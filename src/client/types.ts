@@ -158,8 +158,6 @@ export type RedriveOptions = ChangeOptions & {
   retry?: readonly string[] | undefined;
   /** Redrives a job although its work may have been undone. */
   force?: boolean | undefined;
-  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
-  large_values?: boolean | undefined;
 };
 export type AllRedriven = Shape<typeof answers.allRedriven>;
 

@@ -22,8 +22,6 @@ export function chosenSettings({ class: own, namespace, keep }: SpecSettings, de
     placement: own.placement.tags.length > 0,
     keep: keep !== undefined,
     expires: own.expiresMs !== undefined,
-    // Or the libraries of 0.7.0 would warn that a job lacks it.
-    large_values: true,
   };
   return Object.entries(isChosen).flatMap(([name, is]) => (is ? name : []));
 }

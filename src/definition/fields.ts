@@ -152,12 +152,8 @@ export const policyRows = {
     schema: { description: "Don't retry an attempt that timed out" },
     flag: "--give-up-on-timeout", help: "don't retry an attempt that timed out",
   },
-  /** Does nothing from state version 8. Before, it allows steps and signals of up to 256 KiB each. */
-  large_values: {
-    key: "hasLargeValues", kind: "boolean", optional: true,
-    schema: { description: "Does nothing" },
-    flag: "--large-values", help: "does nothing",
-  },
+  /** Before state version 8, it allows steps and signals of up to 256 KiB each. */
+  large_values: { key: "hasLargeValues", kind: "boolean", optional: true, use: "stored" },
   /** How long a run of an HTTP job waits for an unreachable target without using attempts, such as "7d". */
   wait_for_target: {
     key: "targetWaitMs", kind: "duration", minMs: targetLimits.waitMinMs, maxMs: targetLimits.waitMaxMs, optional: true,
@@ -251,12 +247,8 @@ export const propertyRows = {
       },
     },
   },
-  /** Only workers of 0.7.0 read it. */
-  lost_if_evicted: {
-    key: "isLostIfEvicted", kind: "boolean", optional: true,
-    schema: { enum: [true], description: "Has no effect, because an attempt whose pod is evicted or deleted is always lost" },
-    flag: "--lost-if-evicted", help: "no effect: an evicted or deleted pod always counts as lost", see: "pods.md#evictions",
-  },
+  /** Marks a CronJob that was imported with its safeguards. Without it, 0.8.0's `pawl apply` would take them away. */
+  lost_if_evicted: { key: "isLostIfEvicted", kind: "boolean", optional: true, schema: { enum: [true] }, use: "internal" },
 } as const satisfies FieldRows;
 
 // The shape of a row, and the types derived from a table of rows.
@@ -303,6 +295,8 @@ export type FieldRow = {
   readonly optional?: true;
   /** The field can only be set when the job is created. */
   readonly fixed?: true;
+  /** Users can't choose such a field. Only old data has a "stored" one, and Pawl's own programs send and read an "internal" one. */
+  readonly use?: "stored" | "internal";
   readonly flag?: string;
   /** For a flag that takes no argument, the value that it gives the field. */
   readonly sets?: string;
@@ -342,4 +336,5 @@ export type Shown<T> = Flat<
   }
 >;
 
+export type Public<T> = { [Name in keyof T as T[Name] extends { use: string } ? never : Name]: T[Name] };
 export type Changeable<T> = { [Name in keyof T as T[Name] extends { fixed: true } ? never : Name]: T[Name] };

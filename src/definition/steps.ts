@@ -4,7 +4,6 @@
 import { stepLimits } from "../limits/steps.ts";
 import type { WaitRequest, WorkflowAtStart, WorkflowSync } from "./workflows.ts";
 import { valueLimits } from "../limits/values.ts";
-import { bothLimits } from "./large-values.ts";
 
 /** A "failure" is a step that threw an error, which the handler caught. Don't reorder this list: stored data depends on the order. */
 export const jobStepKinds = ["step", "failure", "sleep"] as const;
@@ -91,15 +90,15 @@ export function stepNameProblem(name: unknown, what = "a step's name"): string |
   return isValid ? undefined : `${what} must be 1 to ${stepLimits.stepNameMaxBytes} bytes of text without control characters`;
 }
 
-/**
- * Which limits a run has. From state version 8 there is "one" set, which earlier versions give only to "large" runs. Those "before" state
- * version 6 are the usual ones. The messages differ too, and are stored.
- */
-export type RunValueSizes = "before" | "usual" | "large" | "one";
+/** `text` is how an error names the limit. */
+export type SizeLimit = { readonly maxBytes: number; readonly text: string };
+/** The limits for one step's value, and for all of a run's. Only the replay of an old log has others. */
+export type StepSizes = { readonly value: SizeLimit; readonly total: SizeLimit };
 
-export function areLarge(sizes: RunValueSizes): boolean {
-  return sizes === "one" || sizes === "large";
-}
+export const STEP_SIZES: StepSizes = {
+  value: { maxBytes: valueLimits.largeValueMaxBytes, text: String(valueLimits.largeValueMaxBytes) },
+  total: { maxBytes: valueLimits.largeValuesMaxBytes, text: `${valueLimits.largeValuesMaxBytes} bytes` },
+};
 
 /**
  * Returns an error message if storing this step would exceed a limit. The run has already stored `count` steps, and `bytes` is the total
@@ -110,33 +109,19 @@ export function stepSizeProblem(
   valueBytes: number,
   count: number,
   bytes: number,
-  sizes: RunValueSizes = "one",
+  { value, total }: StepSizes = STEP_SIZES,
 ): string | undefined {
-  const { stepsMax, stepValueMaxBytes, stepsMaxBytes } = stepLimits;
-  const { largeValueMaxBytes, largeValuesMaxBytes } = valueLimits;
+  const { stepsMax } = stepLimits;
   const instead = "store large data elsewhere, and return its id";
   if (count >= stepsMax) return `step "${name}": a run can have ${stepsMax} steps; do more in each step, or enqueue the rest as a new job`;
-  if (valueBytes > (areLarge(sizes) ? largeValueMaxBytes : stepValueMaxBytes)) {
-    const limit = sizes === "one" ? largeValueMaxBytes : sizes === "before" ? stepValueMaxBytes : bothLimits(stepValueMaxBytes);
-    return `step "${name}" returned ${valueBytes} bytes, but the limit is ${limit}; ${instead}`;
-  }
-  const totalMaxBytes = areLarge(sizes) ? largeValuesMaxBytes : stepsMaxBytes;
-  if (bytes + valueBytes <= totalMaxBytes) return undefined;
-  return `step "${name}" takes the run's values beyond ${totalMaxBytes} bytes${whichLimit[sizes]}; ${instead}`;
+  if (valueBytes > value.maxBytes) return `step "${name}" returned ${valueBytes} bytes, but the limit is ${value.text}; ${instead}`;
+  return bytes + valueBytes <= total.maxBytes ? undefined : `step "${name}" takes the run's values beyond ${total.text}; ${instead}`;
 }
 
-export const whichLimit = {
-  before: "",
-  usual: ", the limit without large_values",
-  large: ", the limit with large_values",
-  one: "",
-} as const;
-
-export function signalSizeProblem(json: string, hasLargeValues = true): string | undefined {
+export function signalSizeProblem(json: string, limit: SizeLimit = STEP_SIZES.value): string | undefined {
   const bytes = utf8Length(json);
-  if (bytes <= (hasLargeValues ? valueLimits.largeValueMaxBytes : stepLimits.signalMaxBytes)) return undefined;
-  const limit = hasLargeValues ? valueLimits.largeValueMaxBytes : bothLimits(stepLimits.signalMaxBytes);
-  return `value: ${bytes} bytes as JSON, but the limit is ${limit}; store it elsewhere, and send its id`;
+  if (bytes <= limit.maxBytes) return undefined;
+  return `value: ${bytes} bytes as JSON, but the limit is ${limit.text}; store it elsewhere, and send its id`;
 }
 
 /** Marks an attempt after which a failure is final. With "unless_step", storing a new step gives the run its retries back. */

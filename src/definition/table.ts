@@ -8,10 +8,11 @@ import {
   type FieldRow,
   type FieldRows,
   type Inputs,
+  type Public,
   type Shown,
 } from "./fields.ts";
 
-type AllRows = typeof policyRows & typeof propertyRows;
+type AllRows = Public<typeof policyRows & typeof propertyRows>;
 export type NewFields = Inputs<AllRows>;
 export type ChangeableFields = Inputs<Changeable<AllRows>>;
 export type GroupFields = Inputs<{ [Name in keyof AllRows as AllRows[Name] extends { kind: "group" } ? Name : never]: AllRows[Name] }>;
@@ -48,13 +49,15 @@ export function valuesOf(fields: readonly Field[], which: "omitted" | "default")
 
 export const policyFields: readonly Field[] = fieldsOf(policyRows, true);
 export const propertyFields: readonly Field[] = fieldsOf(propertyRows, false);
-export const allFields: readonly Field[] = [...policyFields, ...propertyFields];
+const apiFields: readonly Field[] = [...policyFields, ...propertyFields].filter(({ use }) => use !== "stored");
+/** The fields that users can choose. */
+export const allFields: readonly Field[] = apiFields.filter(({ use }) => use === undefined);
 export const groupNames: readonly string[] = allFields.filter(({ kind }) => kind === "group").map(({ name }) => name);
 
-/** Returns all fields, starting with `names`, so that requests and responses keep the field order of earlier releases. */
-function inOrder(names: string): readonly Field[] {
-  const released = names.split(" ").flatMap((name) => allFields.filter((field) => field.name === name));
-  return [...new Set([...released, ...allFields])];
+/** Returns `fields`, starting with `names`, so that requests and responses keep the field order of earlier releases. */
+function inOrder(names: string, fields: readonly Field[] = apiFields): readonly Field[] {
+  const released = names.split(" ").flatMap((name) => fields.filter((field) => field.name === name));
+  return [...new Set([...released, ...fields])];
 }
 
 export const inputFields: readonly Field[] = inOrder(
@@ -69,6 +72,7 @@ export const shownFields: readonly Field[] = inOrder(
 export const cliFields: readonly Field[] = inOrder(
   "priority description labels timeout heartbeat_timeout overlap misfire delivery placement max_concurrent concurrency_key queue " +
     "namespace resources retry paused keep_result",
+  allFields,
 );
 
 export function leavesOf(fields: readonly Field[]): readonly Field[] {

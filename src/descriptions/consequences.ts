@@ -2,7 +2,7 @@
 // life-cycle tests can hold them against what then happens.
 
 import { cancelEffectNames, DESCENDANTS_COUNTED_MAX, type CancelEffects, type RepeatedWork } from "../definition/actions.ts";
-import { STEP_NEEDS_ROOM, STEP_NOT_STORED, STEP_TOO_LARGE } from "../definition/large-values.ts";
+import { STEP_NOT_STORED } from "../definition/large-values.ts";
 import { count } from "./humanize.ts";
 import type { DescribedJob, DescribedLetter } from "./responses.ts";
 
@@ -134,7 +134,7 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
     steps !== "fresh" && failure && `Resuming won't run ${failure} again, so the handler gets the error that was stored.`,
     lost &&
       `Resuming starts ${lost.join(", ")} over and repeats that work, because a job was set aside, cancelled or deleted, or has expired.`,
-    SIZE_WARNINGS.find((each) => letter.redrive_warning?.includes(each))?.concat("."),
+    letter.redrive_warning?.includes(STEP_NOT_STORED) && `${STEP_NOT_STORED}.`,
   );
   // The server's warning advises an API call for lost children, and can't say what became of the hook.
   const warning = steps === "fresh" ? letter.restart_warning : letter.redrive_warning;
@@ -149,13 +149,9 @@ export function redriveText(letter: Letter, steps: RedriveSteps, time: TimeText)
 
 const undoneText = (reason: string): string => `Its work may have been undone, because ${reason}.`;
 
-/** The others begin with the last one. */
-const SIZE_WARNINGS = [STEP_NEEDS_ROOM, STEP_TOO_LARGE, STEP_NOT_STORED];
-const isAboutSize = (warning = ""): boolean => SIZE_WARNINGS.includes(warning);
-
 /** Whether a redrive of several leaves it out, unless it is forced. */
 function needsForceInBulk(letter: Letter, steps: RedriveSteps): boolean {
-  const warning = isAboutSize(letter.restart_warning) ? undefined : letter.restart_warning;
+  const warning = letter.restart_warning === STEP_NOT_STORED ? undefined : letter.restart_warning;
   return (steps === "fresh" ? warning : letter.may_be_undone) !== undefined;
 }
 
@@ -176,7 +172,7 @@ export function bulkRedriveText(letters: readonly Letter[], steps: RedriveSteps,
     `${running.length === 0 ? "No job" : count(running.length, "job")} will run again.`,
     steps === "resume" && running.length > 0 && "Steps that have succeeded aren't repeated.",
     steps === "fresh" && effectsText(sumOfEffects(running), false),
-    running.some((each) => each.workflow && isAboutSize(each.restart_warning)) && `\n\n${STEP_NOT_STORED}.`,
+    running.some((each) => each.workflow && each.restart_warning === STEP_NOT_STORED) && `\n\n${STEP_NOT_STORED}.`,
     caution && `\n\n${caution}.`,
     doubtful.length > 0 &&
       `\n\n${which} (${others.length > 0 ? "for example, " : ""}${reason})${isForced ? "" : ", and will be left out"}.`,

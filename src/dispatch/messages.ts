@@ -32,8 +32,8 @@ export function encodeWorkerMessage(message: WorkerMessage): unknown[] {
       return [
         "beat", message.node, message.session, message.sentAtMs, message.wallMs, message.leaving, message.diskLow ?? false,
         ...(message.newest === undefined ? [] : [message.newest]),
-        ...(message.mayOverrun || message.lightTypes ? [message.mayOverrun === true] : []),
-        ...(message.lightTypes ? [message.lightTypes] : []),
+        // The position before the light types is unused.
+        ...(message.lightTypes ? [false, message.lightTypes] : []),
       ];
     case "results":
       return ["results", message.session, message.items];
@@ -64,7 +64,7 @@ function flat(held: readonly HeldAttempt[]): number[] {
 }
 
 export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
-  const [kind, a, b, c, d, e, f, g, h, i] = value;
+  const [kind, a, b, c, d, e, f, g, , h] = value;
   switch (kind) {
     case "join":
       return { kind, node: text(a), incarnation: number(b), slots: number(c), tags: list(d).map(text), known: number(e), held: heldOf(f) };
@@ -73,8 +73,7 @@ export function decodeWorkerMessage(value: readonly unknown[]): WorkerMessage {
         kind, node: text(a), session: number(b), sentAtMs: number(c), wallMs: number(d), leaving: e === true,
         diskLow: Array.isArray(f) ? [number(f[0]), f[1] === true, f[2] === true] : false,
         ...(g === undefined ? {} : { newest: number(g) }),
-        ...(h === true && { mayOverrun: h }),
-        ...(i !== undefined && { lightTypes: list(i).map(text) }),
+        ...(h !== undefined && { lightTypes: list(h).map(text) }),
       };
     case "results":
       return { kind, session: number(a), items: resultItems(bytes(b)) };

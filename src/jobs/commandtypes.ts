@@ -46,7 +46,7 @@ export type RedriveChoice = {
   readonly steps?: RedriveSteps | undefined;
   readonly retry?: readonly string[] | undefined;
   readonly force?: boolean | undefined;
-  /** Gives the job `large_values`. Since state version 7. */
+  /** Gives the job `large_values`, but only at state version 7. */
   readonly hasLargeValues?: true | undefined;
   /** Nobody has looked at this job by itself. Since state version 6. */
   readonly isBulk?: true | undefined;

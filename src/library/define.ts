@@ -68,15 +68,7 @@ function define(type: string, options: JobDefinition["options"], kind: Pick<JobD
   const isName = typeof type === "string" && /^[^\p{Cc}\p{Cs}]{1,64}$/u.test(type);
   if (!isName) throw invalid("type", 'expected a name of 1 to 64 characters, like "welcome"');
   if (BUILT_IN.includes(type)) throw invalid("type", `"${type}" is one of Pawl's built-in job types; choose another name`);
-  checkNames(options, [
-    "input",
-    "run",
-    "unique",
-    "waitWhenStopped",
-    ...hookNames,
-    ...SETTINGS,
-    ...(kind.isWorkflow ? ["stopOnFailure"] : []),
-  ]);
+  checkNames(options, ["input", "run", "unique", ...hookNames, ...SETTINGS, ...(kind.isWorkflow ? ["stopOnFailure"] : [])]);
   if (typeof (options.stopOnFailure ?? false) !== "boolean") throw invalid("stopOnFailure", "expected true or false");
   const { input } = options;
   if (input !== undefined && typeof input?.["~standard"]?.validate !== "function") {

@@ -13,7 +13,7 @@ import type { Duration, EnqueueOptions, JobDefinition, JobSettings, RetrySetting
 // oxfmt-ignore
 export const SETTINGS: readonly (keyof JobSettings)[] = [
   "retry", "timeout", "heartbeatTimeout", "priority", "queue", "concurrencyKey", "maxConcurrent", "delivery", "overlap", "misfire", "tags",
-  "labels", "description", "owner", "rate", "burst", "keep", "largeValues", "expires",
+  "labels", "description", "owner", "rate", "burst", "keep", "expires",
 ];
 export const ONE_OFF_OPTIONS = ["key", "in", "at", "timezone", "traceparent", ...SETTINGS];
 export const ENQUEUE_OPTIONS = ["key", "in", ...SCHEDULE_OPTIONS, "traceparent", ...SETTINGS];
@@ -95,7 +95,6 @@ export function settingFields(defaults: JobSettings, own: JobSettings): WireFiel
     rate: get("rate"),
     burst: get("burst"),
     // False is the default, which a stored job leaves out.
-    large_values: get("largeValues") === false ? undefined : get("largeValues"),
     delivery: get("delivery"),
     overlap: get("overlap"),
     misfire: get("misfire") && { policy: get("misfire") },

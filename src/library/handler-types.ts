@@ -37,8 +37,6 @@ export type JobOptions<Payload, Result, Item extends JobDefinition = JobDefiniti
     readonly run?: (payload: Payload, ctx: JobContext<Item>) => Result;
     /** With "unfinished", `enqueue` needs a `key`, which is free again once that job has finished. */
     readonly unique?: "unfinished" | undefined;
-    /** @deprecated Does nothing. Every stopped attempt keeps its slot and concurrency key until its handler ends, for up to 30 seconds. */
-    readonly waitWhenStopped?: boolean | undefined;
   };
 
 type Returned<Result> = [Result] extends [void] ? unknown : Result | PromiseLike<Result>;

@@ -158,8 +158,6 @@ type RedriveSettings = {
   readonly steps?: "resume" | "fresh" | undefined;
   /** Also redrives jobs whose work may have been undone. */
   readonly force?: boolean | undefined;
-  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
-  readonly largeValues?: boolean | undefined;
   /** With `id`: resumes, and runs these failed steps or children again. */
   readonly retry?: readonly string[] | undefined;
 };

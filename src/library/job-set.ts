@@ -76,9 +76,9 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
     },
     async redrive(options = {}, ...more: unknown[]) {
       const isDry = isDryRun("redrive", options, more);
-      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "largeValues", "dryRun"]);
-      const { steps, force, retry, largeValues } = options;
-      const choice = { steps, force, retry, large_values: largeValues };
+      checkFilter(options, ["failed"], ["error", "id", "steps", "force", "retry", "dryRun"]);
+      const { steps, force, retry } = options;
+      const choice = { steps, force, retry };
       if (options.id !== undefined) return decide(options, isDry, "POST", "/redrive", choice);
       if (choice.retry !== undefined) throw invalid("retry", "needs the id of one job");
       return operate("redrive", isDry, { labels: options.labels, error: options.error }, choice);
@@ -94,8 +94,8 @@ export function jobsHandle(link: ClusterLink, scope: SetScope, life: Lifetime): 
       const isDry = isDryRun("cancel", options, more);
       checkFilter(options, unfinishedStatuses, ["running", "final", "dryRun"]);
       for (const name of ["running", "final"]) flagIn(options, name);
-      // Whoever clears a queue doesn't mean to stop watching it, and whoever drains it doesn't mean to end its schedules.
-      const kinds = { alerts: false, ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
+      // Whoever drains a queue doesn't mean to end its schedules.
+      const kinds = { ...(options.status && { recurring: false }), ...(options.running && { deleted: true }) };
       const select = { labels: options.labels, counted_as: options.status, ...kinds };
       return operate("cancel", isDry, select, { running: options.running ? "cancel" : "leave", final: options.final });
     },

@@ -22,13 +22,12 @@ export function prepareSignal(link: ClusterLink, [target, ...rest]: readonly unk
   const job = isObject(target) && "options" in target ? (target as JobDefinition) : undefined;
   checkNoMore("signal", rest.slice(job ? 4 : 3));
   const [key, topic, given, options = {}] = (job ? rest : [undefined, ...rest]) as [JobKey, unknown, unknown, SignalOptions?];
-  checkNames(options, job ? ["id", "start", "largeValues"] : ["id", "largeValues"]);
+  checkNames(options, job ? ["id", "start"] : ["id"]);
   if (typeof topic !== "string" || topic === "") throw invalid("topic", "expected a text that isn't empty");
-  const { largeValues = job?.options.largeValues } = options;
   const own = { topic, value: valueText(given), id: options.id === undefined ? undefined : String(options.id) };
   const isRun = isObject(target) && !("id" in target) && "executionId" in target;
   const id = job ? undefined : referenceOf(isRun ? String(target["executionId"]) : (target as JobReference)).id;
-  const start = job && "start" in options ? prepareJob(link, job, options.start, { key, ...(largeValues && { largeValues }) }) : undefined;
+  const start = job && "start" in options ? prepareJob(link, job, options.start, { key }) : undefined;
   const body = andThen(start, (prepared) => ({ ...own, start: prepared }));
   return { to: job ? idFor(link, job, key) : (id as string), isRun, body };
 }

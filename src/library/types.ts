@@ -66,8 +66,6 @@ export type JobSettings = {
   readonly description?: string | undefined;
   /** How long to keep the job's data once it has finished, like `{ completed: "1h" }`. Its key stays taken. */
   readonly keep?: KeepSettings | undefined;
-  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
-  readonly largeValues?: boolean | undefined;
   /** Who to contact about the job. Lists and alerts show it. */
   readonly owner?: string | undefined;
 };
@@ -80,7 +78,6 @@ export type JobDefinition<Payload = unknown, Result = unknown> = {
   readonly options: JobSettings & {
     readonly input?: StandardSchema | undefined;
     readonly unique?: "unfinished" | undefined;
-    readonly waitWhenStopped?: boolean | undefined;
     readonly stopOnFailure?: boolean | undefined;
     run?(payload: unknown, ctx: unknown): unknown;
     onFailure?(payload: unknown, ctx: unknown): unknown;

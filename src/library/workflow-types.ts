@@ -50,8 +50,6 @@ export type SignalOptions<Payload = unknown> = {
   readonly id?: string | number | undefined;
   /** If there is no job with this key, creates one with this payload. */
   readonly start?: Payload;
-  /** @deprecated Does nothing, unless the cluster holds its state version at 7. */
-  readonly largeValues?: boolean | undefined;
 };
 
 /** Sends signals. A signal is kept until a `waitFor` reads it. Its value is any JSON of up to 256 KiB. */
@@ -83,7 +81,7 @@ export type WorkflowCalls = SignalSender & {
 
 /** What `defineWorkflow` takes. `retry` and `timeout` apply to each step. */
 export type WorkflowOptions<Payload, Result> = JobSettings &
-  Pick<JobOptions<Payload, Result>, "unique" | "waitWhenStopped"> &
+  Pick<JobOptions<Payload, Result>, "unique"> &
   JobHooks<Payload> & {
     /** If the run fails, cancels its unfinished descendants. `onFailure` then waits until they have ended. */
     readonly stopOnFailure?: boolean | undefined;

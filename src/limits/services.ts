@@ -25,7 +25,6 @@ export const serviceLimits = {
   /** After waiting this long, it prints what it is waiting for, and polls less often. */
   deployQuietMs: 5_000,
   deploySlowPollMs: 2_000,
-  deployBackupAttempts: 3,
   deployOutputMaxChars: 4_000_000,
   /** After its grace period, a worker service gets this much extra time to stop its remaining runs and report them. */
   workerStopMs: 35_000,

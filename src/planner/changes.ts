@@ -172,8 +172,8 @@ function decision(state: State, change: Extract<Change, { kind: "redrive" | "put
   const { jobId, executionId } = change;
   const sequence = executionId === undefined ? 0 : (parseExecutionId(state.idSpace, executionId) ?? NO_SEQUENCE);
   if (change.kind === "redrive") {
-    const { steps, retry, force, isBulk, hasLargeValues } = change;
-    return { kind: "redrive", key, jobId, sequence, steps, retry, force, isBulk, hasLargeValues };
+    const { steps, retry, force, isBulk } = change;
+    return { kind: "redrive", key, jobId, sequence, steps, retry, force, isBulk };
   }
   return { kind: "aside", key, jobId, sequence, by: change.by?.principal ?? ADMIN, reason: change.reason };
 }

@@ -23,10 +23,10 @@ export function operationCommand(state: State, change: OperationChange, key: Key
   const by = { number: change.by?.number ?? 0, principal: change.by?.principal ?? "admin" };
   const end = state.jobs.rows.rowCount();
   if (change.kind === "backfill") return backfillCommand(state, change, { by, end }, key);
-  const { action, select, rate, isDry, running, dependants, final, steps, force, hasLargeValues, note } = change;
+  const { action, select, rate, isDry, running, dependants, final, steps, force, note } = change;
   const at = selectsDeadLetters(action) ? "" : "1";
   const byWords = selectsByWords(change);
-  const choices = { running, dependants, final, steps, force, hasLargeValues, note };
+  const choices = { running, dependants, final, steps, force, note };
   return begin({ action, select, byWords, rate, isDry, ...choices, by, end, at }, [], key);
 }
 

@@ -9,8 +9,6 @@ import type { Input, Override } from "./derive.ts";
 import { closed, consistency, count, errorReason, input, text } from "./schema-parts.ts";
 import { NAMESPACE } from "../definition/fields.ts";
 
-/** The command line of 0.7.0 uses these only if the cluster lists them. */
-export const applyFeatures = ["atomic_replace", "commit_details"] as const;
 /** "record" marks a definition as applied when the cluster already matches it. "none" changes nothing and only shows a note. */
 const planActions = ["create", "update", "replace", "remove", "adopt", "record", "none"] as const;
 
@@ -49,7 +47,6 @@ export const appliedResponse = Type.Object({
   name: text,
   version: count,
   state_version: Type.Integer({ description: "The cluster's state version, which decides what a job can have" }),
-  features: Type.Array(Type.Enum([...applyFeatures])),
   last_apply: Type.Union([last, Type.Null()]),
   items: Type.Array(Type.Object({ kind, name: text, digest: Type.Optional(Type.String({ description: DIGEST })) })),
   cursor: Type.Union([text, Type.Null()]),

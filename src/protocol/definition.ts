@@ -43,8 +43,8 @@ export function definitionOf(job: Readonly<Record<string, unknown>>): Submission
   return { ...Object.fromEntries(kept), ...(status === "paused" ? { paused: true } : {}) } as Submission;
 }
 
-/** Lists the scheduling fields that the API returns but that don't apply to this kind of job. */
+/** Lists the fields that the API returns but that don't apply to this kind of job. Only members of 0.8.0 return `large_values`. */
 export function unusedFields({ schedule = null, depends_on: upstreams, alert }: Readonly<Record<string, unknown>>): readonly string[] {
-  if (upstreams !== undefined || alert !== undefined) return ["schedule_time", "schedule", "misfire"];
-  return schedule === null ? ["schedule"] : ["schedule_time"];
+  if (upstreams !== undefined || alert !== undefined) return ["schedule_time", "schedule", "misfire", "large_values"];
+  return [schedule === null ? "schedule" : "schedule_time", "large_values"];
 }

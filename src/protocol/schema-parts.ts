@@ -4,6 +4,8 @@ import Type from "typebox";
 import type { TObject, TProperties } from "typebox";
 
 export const closed = { additionalProperties: false } as const;
+/** For a field that is there only for Pawl's own programs. The OpenAPI document leaves it out. */
+export const unlisted = { deprecated: true } as const;
 export const text = Type.String();
 export const count = Type.Integer({ minimum: 0 });
 export const instant = Type.String({ format: "date-time" });

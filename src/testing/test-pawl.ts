@@ -30,8 +30,6 @@ import { resultOmitted } from "../handler/values.ts";
 export type TestPawlOptions = Pick<SimulateOptions, "seed" | "nodes" | "setTime"> & {
   /** The definitions to run. `work` can add more. Jobs of other types can be enqueued, but they don't start. */
   readonly jobs: readonly JobDefinition[];
-  /** Has no effect. Jobs always end as they would on a real cluster. */
-  readonly strict?: true | undefined;
   /** Where the clock starts, such as "2027-03-27T00:00:00Z". Defaults to the real time. */
   readonly now?: string | Date | undefined;
   /** Wraps every attempt, as in `work`. */
@@ -67,7 +65,7 @@ export type TestPawl = PawlConnection & {
  * await pawl.advance("10m");
  */
 export async function testPawl(options: TestPawlOptions): Promise<TestPawl> {
-  checkNames(options, ["jobs", "strict", "now", "around", "namespace", "patience", "seed", "nodes", "setTime"]);
+  checkNames(options, ["jobs", "now", "around", "namespace", "patience", "seed", "nodes", "setTime"]);
   const stepper = new Stepper(options);
   const { simulation, link, workers } = stepper;
   const { clock, client } = simulation;
@@ -132,14 +130,13 @@ export class Stepper implements OutcomeSource {
   private watchdog: Timer | undefined;
 
   constructor(
-    { jobs, strict = true, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
+    { jobs, now, around, namespace = "default", patience, seed = 1, nodes, setTime }: TestPawlOptions,
     remote?: StandInParts["remote"],
   ) {
     if (!Number.isSafeInteger(seed)) throw invalid("seed", "expected a whole number");
     const fromMs = now === undefined ? realSystem.wallMs() : instantMs(now, "now");
     this.endMs = fromMs + testingLimits.simulatedSpanMaxMs;
     this.patienceMs = durationMsOf(patience ?? testingLimits.simulatedPatienceMs, "patience");
-    if (strict !== true) throw invalid("strict", "a test is always strict; leave it out, and pass `concurrency` and `tags` to work()");
     const runnable = Array.isArray(jobs) ? jobs.filter(hasRun) : jobs;
     const handlers = toHandlers(runnable, { around });
     const onNodes = nodes === undefined ? {} : handlers;

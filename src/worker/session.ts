@@ -53,8 +53,6 @@ export type SessionMessage =
       readonly diskLow?: false | DiskStep | undefined;
       /** Of a worker that is no member: the highest token that has reached it. */
       readonly newest?: number | undefined;
-      /** Without it, a leader of 0.7.0 doesn't wait for such a worker's handlers after a timeout (H7). */
-      readonly mayOverrun?: true;
       /** The job types that it takes in groups. */
       readonly lightTypes?: readonly string[];
     }

@@ -5,8 +5,6 @@ import { test } from "node:test";
 import { admin } from "../../src/api/access/authentication.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
-import { AttachedWorkers, type FromWorkers } from "../../src/cluster/workers/attached.ts";
-import { decodeWorkerMessage, encodeWorkerMessage } from "../../src/dispatch/messages.ts";
 import { cancelLive } from "../../src/jobs/apply/executions.ts";
 import { limits } from "../../src/limits.ts";
 import { Planner } from "../../src/planner/planner.ts";
@@ -99,20 +97,4 @@ test("the leader waits longer for a handler, also after an election", () => {
   const { cluster } = started();
   cluster.elect();
   assert.equal(leaderWaitMs(cluster, 3_000), 3_000 + limits.overrunGraceMs);
-});
-
-test("a remote worker's heartbeat asks the leader to wait", () => {
-  const sent: FromWorkers[number][] = [];
-  const { state } = new Cluster(VERSION).machine;
-  const replica = { state, submit: () => undefined, workers: { toLeader: (messages: FromWorkers) => void sent.push(...messages) } };
-  const backend = { replica, history: { record: () => undefined } };
-  const member = new AttachedWorkers(
-    { monotonicMs: () => 1, soon: (run) => run() },
-    () => backend,
-    () => undefined,
-  );
-  member.receive([{ kind: "hello", connection: 1, hello: { ...worker, turn: 1, newest: 0, held: [] } }]);
-  member.sessionOpened(worker.node, 1, 1);
-  member.receive([{ kind: "beat", connection: 1, atMs: 1, wallMs: 1, leaving: false, newest: 0 }]);
-  assert.ok(sent.some(([, message]) => "mayOverrun" in decodeWorkerMessage(encodeWorkerMessage(message))));
 });

@@ -8,7 +8,7 @@ import type { DeadLetter, Execution, Job, ListedJob } from "../../src/dashboard/
 import { shownTypes } from "../../src/dashboard/jobs/type-rows.ts";
 import { hasDuration, stepRows, stretchesOf, tallyText, type StepRow } from "../../src/descriptions/step-rows.ts";
 import { failuresHeadline } from "../../src/dashboard/ui/list-headlines.ts";
-import { STEP_TOO_LARGE } from "../../src/definition/large-values.ts";
+import { STEP_NOT_STORED } from "../../src/definition/large-values.ts";
 import { Read } from "../../src/cluster/answers/slices.ts";
 import { Application, library } from "../lifecycle/application.ts";
 import { stateFacts } from "../../src/jobs/health/state-facts.ts";
@@ -153,6 +153,6 @@ test("a wait that timed out isn't counted as completed", () => {
 });
 
 test("a bulk restart warns of an oversized step, and doesn't take it for undone work", () => {
-  const text = bulkRedriveText([{ workflow: true, restart_warning: STEP_TOO_LARGE }], "fresh", false);
+  const text = bulkRedriveText([{ workflow: true, restart_warning: STEP_NOT_STORED }], "fresh", false);
   assert.match(text, /^1 job will run again.*its value wasn't stored/s);
 });

@@ -34,7 +34,3 @@ test("version 2 definitions keep their meaning, even after an empty patch", () =
     assertSame(patched(spec, {}), each);
   }
 });
-
-test("H14: large_values set to false stores nothing, because members of 0.5.0 would drop it from a hook's class", () => {
-  for (const each of recorded) assertSame(jobSpecOf({ ...each.body, large_values: false }, known, Date.UTC(2026, 0, 1)), each);
-});

@@ -186,7 +186,7 @@ test("the agent's stop button aborts the model's call", async () => {
   const signals: AbortSignal[] = [];
   const askModel = (_: unknown, signal: AbortSignal): Promise<void> => (signals.push(signal), pawl.delay("10s"));
   const { agent } = loadRecipes("docs/recipes.md", { askModel });
-  await using pawl: TestPawl = await testPawl({ jobs: [agent], now, strict: true });
+  await using pawl: TestPawl = await testPawl({ jobs: [agent], now });
   const job = await pawl.enqueue(agent, "How is it?");
   await pawl.advance("1s");
   await pawl.cancel(job, { running: true });
@@ -210,6 +210,6 @@ test("the agent keeps an answer that is a getter", async () => {
   }
   const shop = { askModel: (messages: readonly unknown[]) => new Reply(messages), useTool: () => "20 degrees" };
   const { agent } = loadRecipes("docs/recipes.md", shop);
-  await using pawl = await testPawl({ jobs: [agent], now, strict: true });
+  await using pawl = await testPawl({ jobs: [agent], now });
   assert.equal(await (await pawl.enqueue(agent, "How is it?")).result(), "sunny");
 });

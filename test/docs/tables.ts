@@ -59,7 +59,7 @@ function metrics(): string {
   return table(["Metric", "Type", "Description"], rows);
 }
 
-const shownFirst = [...new Set([...shownFields, ...allFields])];
+const shownFirst = [...new Set([...shownFields, ...allFields])].filter((field) => allFields.includes(field));
 
 function fieldRow(field: Field): string[] {
   const { path, flag, help, see, optional, otherwise } = field;

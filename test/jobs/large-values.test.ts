@@ -6,6 +6,7 @@ import { stepSizeProblem } from "../../src/definition/steps.ts";
 import { ResultCursor, ResultWriter, resultOutcome, resultsAreWhole, splitResults } from "../../src/jobs/items.ts";
 import { valueSizes } from "../../src/jobs/workflows/rules.ts";
 import { limits } from "../../src/limits.ts";
+import { stepSizesOf } from "../../src/migrations/large-values.ts";
 import { Shop } from "../planner/shop.ts";
 import { HOUR, Machine, NOON, at, spec } from "./machine.ts";
 
@@ -24,7 +25,7 @@ test("results of any length are cut into whole messages, and one beyond the limi
 
 test("state version 5 stores the errors that it always has", () => {
   const large = spec(at(NOON), { hasLargeValues: true });
-  const sizes = valueSizes(Object.assign(new Machine().state, { version: 5 }), large.class);
+  const sizes = stepSizesOf(valueSizes(Object.assign(new Machine().state, { version: 5 }), large.class));
   const advice = "store large data elsewhere, and return its id";
   assert.equal(stepSizeProblem("s", 65_537, 0, 0, sizes), `step "s" returned 65537 bytes, but the limit is 65536; ${advice}`);
   assert.equal(stepSizeProblem("s", 1, 0, 2 ** 20, sizes), `step "s" takes the run's values beyond 1048576 bytes; ${advice}`);

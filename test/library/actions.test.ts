@@ -172,7 +172,7 @@ test("summarizing again warns once an item's result is gone", async (t) => {
   const warn = t.mock.method(console, "warn", () => undefined);
   const item = defineJob("item", { run: (size: number) => size });
   const sum = defineJob("sum", { run: ({ key }: { key: string }) => key });
-  await using pawl = await testPawl({ jobs: [item, sum], strict: true });
+  await using pawl = await testPawl({ jobs: [item, sum] });
   await pawl.enqueueMany(item, [1, 2], { key: "a", then: sum });
   await pawl.advance("1m");
   await pawl.group(item, "a").summarize();

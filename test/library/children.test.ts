@@ -27,7 +27,7 @@ test("a hundred parents finish on one slot, although their namespace has room fo
     run: async (at: number, { call }) =>
       (await call("first", sleeper, "1s", { concurrencyKey: "one" })) + (await call("then", echo, `${at}`)),
   });
-  await using pawl = await testPawl({ jobs: [], now, strict: true });
+  await using pawl = await testPawl({ jobs: [], now });
   await pawl.client.namespaces.set("default", { jobs_max: 100, step_runs: 30 });
   const { items } = await pawl.enqueueMany(parent, [...Array(100).keys()]);
   const stop = new AbortController();

@@ -17,7 +17,7 @@ test("H38a: a unique key is free again once its job has finished, unless a new r
       return how;
     },
   });
-  await using pawl = await testPawl({ jobs: [scan], strict: true });
+  await using pawl = await testPawl({ jobs: [scan] });
   const enqueue = async (how: string): Promise<string> => (await pawl.enqueue(scan, how, { key: 1 })).status;
   const both = await Promise.all(["a", "b"].map((how) => pawl.enqueue(scan, how, { key: 1 })));
   assert.deepEqual(await Promise.all(both.map(async (job) => `${job.status} ${await job.result()}`)), ["submitted a", "kept a"]);
@@ -38,7 +38,7 @@ test("H38a: a unique key is free again once its job has finished, unless a new r
 async function started() {
   const ran: string[] = [];
   const report = defineJob("report", { run: (name: string) => pawl.delay("10m").then(() => void ran.push(name)) });
-  const pawl = await testPawl({ jobs: [report], now, strict: true, namespace: "shop" });
+  const pawl = await testPawl({ jobs: [report], now, namespace: "shop" });
   const declare = (names: readonly string[], version?: number, set = "system") =>
     pawl.setSchedules(
       set,

@@ -38,7 +38,7 @@ async function assertDetails(id: string | JobReference, expected: Partial<Record
 }
 
 test("status() and list() give the same details in every state, and only when asked", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   await pawl.queue(":held").pause();
   const add = async (text: string, options = {}): Promise<string> => (await pawl.enqueue(mail, text, options)).id;
   const ids = {
@@ -88,7 +88,7 @@ test("status() and list() give the same details in every state, and only when as
 });
 
 test("details never mix a job with another of its runs", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const [again, late] = [await pawl.set(mail, "bad", { key: "a" }), await pawl.enqueue(mail, "slow")];
   const hourly = await pawl.set(mail, "hi", { key: "b", cron: "2 * * * *" });
   await pawl.advance("1m");
@@ -112,7 +112,7 @@ test("details never mix a job with another of its runs", async () => {
 });
 
 test("a payload that was edited during a run isn't shown as that run's", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const [during, before] = [await pawl.enqueue(mail, "slow"), await pawl.enqueue(mail, "slow", { in: "2m" })];
   await pawl.advance("1m");
   for (const { id } of [during, before]) await pawl.client.jobs.update(id, { payload: "edited" });
@@ -127,7 +127,7 @@ test("a job shows the hook that it waits for, and the hook names its job", async
     run: (card: number) => Promise.reject(new Error(`${card} declined`)),
     onFailure: () => Promise.reject(new Error("database down")),
   });
-  await using _ = (pawl = await testPawl({ jobs: [charge], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [charge], now }));
   const { id } = await pawl.set(charge, 1, { key: "a" });
   await pawl.advance("5s");
   const { hook = assert.fail("no hook") } = await detailsOf(id);
@@ -147,7 +147,7 @@ test("a workflow names its oldest step in flight, and its finished child still n
       await Promise.all([step("render", () => pawl.delay("2m")), step("upload", () => pawl.delay("4m"))]);
     },
   });
-  await using _ = (pawl = await testPawl({ jobs: [mail, order], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail, order], now }));
   const { id } = await pawl.enqueue(order, 1);
   await pawl.advance("900ms");
   await assertDetails(id, { status: "running", currentStep: undefined });
@@ -163,7 +163,7 @@ test("a workflow names its oldest step in flight, and its finished child still n
 });
 
 test("pages come in order, and neither skip nor repeat while jobs are added", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   for (const key of "cadbe") {
     await pawl.enqueue(mail, "hi", { key: `done-${key}` });
     await pawl.enqueue(mail, "bad", { key: `dead-${key}` });
@@ -187,7 +187,7 @@ test("pages come in order, and neither skip nor repeat while jobs are added", as
 });
 
 test("a run that outlasts a `set` keeps its own payload, and is marked", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const { id } = await pawl.set(mail, "slow", { key: "a" });
   await pawl.advance("1m");
   const next = await pawl.set(mail, "next week", { key: "a", in: "7d" });
@@ -199,7 +199,7 @@ test("a run that outlasts a `set` keeps its own payload, and is marked", async (
 });
 
 test("a deleted job that still runs is listed apart from a new job with its id", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const { id } = await pawl.enqueue(mail, "slow", { key: "a" });
   await pawl.advance("1m");
   await pawl.client.jobs.cancel(id);
@@ -222,7 +222,7 @@ test("a deleted job that still runs is listed apart from a new job with its id",
 });
 
 test("the details of a `set` are those of its own run", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const first = await pawl.set(mail, "bad", { key: "a" });
   await pawl.advance("1m");
   assert.deepEqual(await detailsOf(first), await detailsOf(first.id));
@@ -237,7 +237,7 @@ test("the details of a `set` are those of its own run", async () => {
 });
 
 test("status() checks `details` as list() does, and still serves as a callback", async () => {
-  await using _ = (pawl = await testPawl({ jobs: [mail], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail], now }));
   const { id } = await pawl.enqueue(mail, "hi", { in: "1d" });
   await assert.rejects(pawl.status(id, { details: 1 } as never), { code: "invalid", field: "details" });
   const callback: (value: string, key: unknown) => Promise<unknown> = pawl.status;
@@ -246,7 +246,7 @@ test("status() checks `details` as list() does, and still serves as a callback",
 
 test("an order names the child that it waits for, and keeps its attempts after a final cancellation", async () => {
   const order = defineWorkflow("order", { run: (text: string, { call }) => call("mail", mail, text) });
-  await using _ = (pawl = await testPawl({ jobs: [mail, order], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [mail, order], now }));
   const [waiting, failed] = [await pawl.enqueue(order, "sleep"), await pawl.enqueue(order, "bad", { key: "a" })];
   await pawl.advance("1m");
   await assertDetails(waiting.id, { waitingFor: "waits for its child mail" });
@@ -265,7 +265,7 @@ test("details have a workflow's first start, and the output has a dead letter's 
       throw new RangeError("no address");
     },
   });
-  await using _ = (pawl = await testPawl({ jobs: [flow], now, strict: true }));
+  await using _ = (pawl = await testPawl({ jobs: [flow], now }));
   const { id } = await pawl.enqueue(flow, undefined, { in: "1m" });
   assert.equal((await pawl.status(id, { output: true })).output, "");
   await pawl.advance("2m");

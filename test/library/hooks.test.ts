@@ -47,7 +47,7 @@ test("a hook that fails is a dead letter of its own, and keeps its key when it i
     run: () => fail(`run ${++runs}`),
     onFailure: (_, { key }) => keys.push(key) && isBroken && fail("no database"),
   });
-  await using pawl = await testPawl({ jobs: [scan], strict: true });
+  await using pawl = await testPawl({ jobs: [scan] });
   const { client } = pawl;
   const letters = async (): Promise<string[]> => (await client.deadLetters.page()).items.map(({ job_id: id }) => id).sort();
   const { id } = await pawl.enqueue(scan);
@@ -70,7 +70,7 @@ test("a hook that fails is a dead letter of its own, and keeps its key when it i
 test("a payload that `input` refuses still reaches onFailure, and a forged hook doesn't", async () => {
   const payloads: unknown[] = [];
   const remind = defineJob("remind", { input: dated, run: () => undefined, onFailure: (payload) => payloads.push(payload) });
-  await using pawl = await testPawl({ jobs: [remind], strict: true });
+  await using pawl = await testPawl({ jobs: [remind] });
   await pawl.enqueue(defineJob<string>("remind"), "tomorrow");
   const forged = await pawl.enqueue(defineJob<object>("remind~onFailure"), { payload: "forged", steps: [], inputs: {} });
   await pawl.advance("11m");
@@ -88,7 +88,7 @@ test("cancel() with `running` stops the attempt, and the next run under its key 
     },
   });
   const slow = scan.implement((album, { signal }) => pawl.delay("50m", { signal }).then(() => [events.push(`ran ${album}`)]));
-  await using pawl = await testPawl({ jobs: [slow], strict: true });
+  await using pawl = await testPawl({ jobs: [slow] });
   await pawl.enqueue(scan, "a", { key: 1 });
   await pawl.advance("1s");
   assert.equal(await pawl.cancel(scan, 1, { running: true }), true);
@@ -112,7 +112,7 @@ test("isLastAttempt follows the attempts that count, and status() has the last e
       fail(`attempt ${ctx.attempt}`);
     },
   });
-  await using pawl = await testPawl({ jobs: [send], strict: true });
+  await using pawl = await testPawl({ jobs: [send] });
   const job = await pawl.enqueue(send, { to: "ann" });
   await pawl.advance("10s");
   const { done, lastError } = await pawl.status(job);
@@ -126,7 +126,7 @@ test("isLastAttempt follows the attempts that count, and status() has the last e
 test("a summary gets the error of a failed item", async () => {
   const item = defineJob("item", { run: (isGood: boolean) => isGood || Promise.reject(new GiveUp("no such user")) });
   const then = defineJob("sum", { run: (_: unknown, { upstream }) => upstream.map(({ error }) => error ?? null) });
-  await using pawl = await testPawl({ jobs: [item, then], strict: true });
+  await using pawl = await testPawl({ jobs: [item, then] });
   const { summary } = await pawl.enqueueMany(item, [true, false], { key: "k", then });
   await pawl.advance("1s");
   assert.deepEqual(await summary.result(), [null, "no such user"]);
@@ -135,7 +135,7 @@ test("a summary gets the error of a failed item", async () => {
 test("implement() adds a handler and hooks to a copy of the definition", async () => {
   const mail = defineJob<{ to: string }, number>("mail", { retry: { attempts: 1 } });
   const failed: string[] = [];
-  await using pawl = await testPawl({ jobs: [mail], strict: true });
+  await using pawl = await testPawl({ jobs: [mail] });
   void pawl.work([mail.implement(({ to }) => to.length || fail(), { onFailure: (_, { error }) => failed.push(error) })]);
   assert.equal(await (await pawl.enqueue(mail, { to: "ann" })).result(), 3);
   await pawl.enqueue(mail, { to: "" });
@@ -148,7 +148,7 @@ test("implement() adds a handler and hooks to a copy of the definition", async (
 
 test("the hook of a failure keeps its copy of the job's data no longer than the job does", async () => {
   const order = defineJob("order", { retry: { attempts: 1 }, keep: { failed: "1h" }, run: () => fail(), onFailure: () => undefined });
-  await using pawl = await testPawl({ jobs: [order], strict: true });
+  await using pawl = await testPawl({ jobs: [order] });
   await pawl.enqueue(order, undefined);
   await pawl.advance("1m");
   const [hook] = (await pawl.client.jobs.page({ job_type: "order~onFailure" })).items;

@@ -13,7 +13,7 @@ async function started() {
   const run = (payload: unknown): void => void ran.push(payload);
   const [follow, unfollow] = [defineJob("follow", { run }), defineJob("unfollow", { run })];
   const slow = defineJob("slow", { run: (): Promise<void> => pawl.delay("57s") });
-  const pawl = await testPawl({ jobs: [follow, unfollow, slow], strict: true, now: "2027-03-27T00:30:00Z" });
+  const pawl = await testPawl({ jobs: [follow, unfollow, slow], now: "2027-03-27T00:30:00Z" });
   return { pawl, ran, follow, slow, typeOf: (at: number) => (at % 2 === 0 ? follow : unfollow), [Symbol.asyncDispose]: () => pawl.close() };
 }
 
@@ -73,7 +73,7 @@ for (const [limit, options] of [
 test("a job's details name the earlier job that it waits for", async () => {
   const slow = defineJob("video", { run: (): Promise<void> => pawl.delay("20s") });
   const mail = defineJob("mail", { run: () => undefined });
-  await using pawl = await testPawl({ jobs: [mail], strict: true });
+  await using pawl = await testPawl({ jobs: [mail] });
   pawl.work([slow], { concurrency: 1 });
   await pawl.enqueue(slow, undefined);
   await pawl.enqueue(slow, undefined, { key: "first", concurrencyKey: "ann" });

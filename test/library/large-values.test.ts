@@ -17,10 +17,10 @@ const times = (count: number, bytes: number): number[] => Array.from({ length: c
 
 test("a result can have 256 KiB, on members and on workers", async () => {
   for (const jobs of [[page], []]) {
-    await using pawl = await testPawl({ jobs, now, strict: true });
+    await using pawl = await testPawl({ jobs, now });
     if (jobs.length === 0) void pawl.work([page]);
     const sizes = [4_097, 65_535, 65_536, ...times(30, MAX)];
-    const kept = await Promise.all(sizes.map((bytes) => pawl.enqueue(page, bytes, { largeValues: false })));
+    const kept = await Promise.all(sizes.map((bytes) => pawl.enqueue(page, bytes)));
     const omitted = [await pawl.enqueue(page, MAX + 1)];
     await pawl.advance();
     for (const [at, { id }] of kept.entries()) assert.ok((await pawl.status(id))?.result === text(sizes[at] as number), `result ${at}`);
@@ -49,15 +49,6 @@ test("a step that is too large fails its run, and nothing advises an option", as
   assert.ok(letter !== undefined);
   assert.match(letter.error, /returned 262145 bytes, but the limit is 262144; store large data elsewhere, and return its id$/);
   assert.match(redriveAdvice(letter, await play.run()), /A redrive repeats that work.*unless the step returns less$/);
-});
-
-test("a redrive's option for larger limits is accepted, and changes no job", async () => {
-  const report = defineJob("report", { retry: { attempts: 1 }, run: () => assert.fail("down") });
-  await using pawl = await testPawl({ jobs: [report], now });
-  const { id } = await pawl.set(report, undefined, { key: "k", every: "1d" });
-  await pawl.advance("25h");
-  await pawl.client.deadLetters.redrive(id, { large_values: true });
-  assert.equal((await pawl.client.jobs.get(id)).large_values, undefined);
 });
 
 test("signals can have 256 KiB each and 4 MiB in all", async () => {

@@ -10,7 +10,7 @@ const START_MS = Date.parse("2027-03-01T00:00:00Z");
 test("an application limits, pauses and resumes its queue, in call order", async () => {
   const sent: string[] = [];
   const mail = defineJob("mail", { queue: "default:mail", run: (to: string) => void sent.push(to) });
-  await using pawl = await testPawl({ jobs: [mail], now: new Date(START_MS), strict: true });
+  await using pawl = await testPawl({ jobs: [mail], now: new Date(START_MS) });
   const queue = pawl.queue("default:mail");
   const none = { concurrency: undefined, rate: undefined, burst: 0, fair: false, paused: undefined };
   assert.deepEqual(await queue.status(), none);

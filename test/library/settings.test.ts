@@ -10,7 +10,7 @@ const run = (payload: unknown): unknown => payload;
 const plain = defineJob("plain", { run });
 
 test("a delay that has passed means now, and a keep of zero means the shortest", async () => {
-  await using pawl = await testPawl({ jobs: [plain], strict: true });
+  await using pawl = await testPawl({ jobs: [plain] });
   const job = await pawl.enqueue(plain, 1, { in: -5, keep: { completed: 0, failed: "0s" } });
   assert.equal(await job.result(), 1);
   assert.deepEqual((await pawl.client.jobs.get(job.id)).keep, { completed: "PT1S", failed: "PT1S" });
@@ -33,7 +33,7 @@ test("a concurrency key can be any text or whole number, and is stored as Python
 test('":mail" is that queue of the namespace, however the job is created', async () => {
   const mail = defineJob("mail", { queue: ":mail", run });
   const caller = defineWorkflow("caller", { run: (_: void, { call }) => call("child", mail, 1) });
-  await using pawl = await testPawl({ jobs: [mail, caller], namespace: "shop", strict: true });
+  await using pawl = await testPawl({ jobs: [mail, caller], namespace: "shop" });
   const queue = pawl.queue(":mail");
   assert.equal((await queue.status()).paused, undefined);
   await queue.pause();

@@ -163,7 +163,7 @@ test("a signal can start its job, and outlasts a set that postpones it", async (
     },
   });
   const plain = defineJob("plain", { run: () => undefined });
-  await using pawl = await testPawl({ jobs: [cart, plain], now, strict: true });
+  await using pawl = await testPawl({ jobs: [cart, plain], now });
   await Promise.all(["ann", "bob"].map((owner, at) => pawl.signal(cart, 1, "item", at, { start: owner })));
   await pawl.advance();
   await pawl.client.queues.pause("default");

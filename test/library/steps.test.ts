@@ -273,7 +273,7 @@ test("result() warns inside a handler or a step, and nowhere else", async (t) =>
     const child = defineJob("child", { run: () => 1 });
     const wait = async (): Promise<unknown> => (await pawl.enqueue(child)).result();
     const parent = defineJob("parent", { run: (_, { step }): unknown => (place === "step" ? step("c", wait) : wait()) });
-    await using pawl = await testPawl({ jobs: [parent, child], now, strict: true });
+    await using pawl = await testPawl({ jobs: [parent, child], now });
     await (await pawl.enqueue(place === "outside" ? child : parent)).result();
     const warnings = warn.mock.calls.map((call) => String(call.arguments[0]));
     assert.equal(warnings.filter((text) => text.includes("use call() in a workflow")).length, Number(place !== "outside"), place);

@@ -104,7 +104,7 @@ test("work() adds handlers, also for a definition that had none", async () => {
   }
 });
 
-test("a test is strict without being asked, and with `nodes` the jobs run there", async (t) => {
+test("a test keeps a cluster's rules, and with `nodes` the jobs run there", async (t) => {
   const warn = t.mock.method(console, "warn", () => undefined);
   const job = defineJob("job", { tags: ["gpu"], run: () => 1 });
   for (const nodes of [undefined, [{ tags: ["gpu"] }]]) {
@@ -115,5 +115,4 @@ test("a test is strict without being asked, and with `nodes` the jobs run there"
     await assert.rejects(pawl.client.jobs.submit({ job_type: "noop", description: "\ud83d" }), /unpaired Unicode surrogate/);
   }
   assert.equal(warn.mock.callCount(), 0);
-  await assert.rejects(testPawl({ jobs: [], strict: false as never }), { code: "invalid", field: "strict" });
 });

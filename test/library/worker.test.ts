@@ -108,17 +108,6 @@ test("while jobs come often but singly, each costs one request, and no result is
   assert.deepEqual(reported.slice(21), ["29"]);
 });
 
-test("a worker hands back what an old member gives it, leaves, and rejects", async () => {
-  const cluster = Object.assign(new Scripted(), { version: "0.7.0" });
-  const done = cluster.pawl.work([defineJob("job", { run: () => assert.fail() })]);
-  const refused = assert.rejects(done, { code: "upgrade_pending", message: /upgrade the members first/ });
-  (await cluster.one()).reply({ ...QUIET, attempts: [{ token: "9", type: "job" }], features: ["steps"] });
-  const last = await cluster.one();
-  assert.deepEqual([resultsOf(last), last.lines[0]?.["leaving"]], [[{ outcome: "declined" }], true]);
-  last.reply({ ...QUIET, leave: true });
-  await Promise.all([refused, cluster.sent()]);
-});
-
 test("an attempt doesn't start once a blocked event loop has used up its lease", async () => {
   const { cluster } = await working([(_, { system }) => void (system.now += 5_000), () => assert.fail()]);
   assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed" }, { outcome: "declined" }]);
@@ -241,7 +230,7 @@ test("steps of several runs share a call, which leaves at once and is repeated u
   const { cluster } = await withPlainSteps([run, run]);
   const [first, ...others] = (await cluster.sent()).filter((call) => stepsOf(call).length > 0);
   assert.deepEqual([stepsOf(first as Exchange).length, others], [2, []]);
-  assert.deepEqual(first?.lines[0]?.["features"], ["steps", "large_values", "move", "late_results"]);
+  assert.deepEqual(first?.lines[0]?.["features"], ["steps", "move", "late_results"]);
   first?.lose();
   const second = await cluster.one(100);
   assert.deepEqual([second.server, second.body, seen], ["b", first?.body, []]);

@@ -23,7 +23,7 @@ export class WorkflowPlay {
   /** Enqueues it under the key "k", without running anything. */
   static async enqueue(program: Program, { others = [], ...options }: Options = {}): Promise<WorkflowPlay> {
     const play = new WorkflowPlay(program, options);
-    play.pawl = await testPawl({ jobs: [play.job, ...others], now, strict: true, patience: "30s" });
+    play.pawl = await testPawl({ jobs: [play.job, ...others], now, patience: "30s" });
     play.id = (await play.pawl.enqueue(play.job, undefined, { key: "k" })).id;
     return play;
   }

@@ -245,7 +245,7 @@ test("a run that completes names the work that its handler left behind", async (
 
 test("a job can become a workflow while it sleeps, and a stopping worker hands it back between two steps", async () => {
   const calls: string[] = [];
-  await using pawl = await testPawl({ jobs: [], now, strict: true, patience: "1m" });
+  await using pawl = await testPawl({ jobs: [], now, patience: "1m" });
   const run = async (
     _: void,
     { step, sleep }: { step(name: string, run: () => unknown): unknown; sleep(name: string, until: string): unknown },

@@ -48,7 +48,7 @@ export class Application {
     // Allocating tables of the usual size would take most of the time.
     const usual = { ...testingLimits };
     Object.assign(testingLimits, { steppedJobsMax: TABLE_ROWS });
-    const starting = testPawl({ jobs: [], strict: true, now: "2027-01-01T00:00:00Z", patience: "5m" });
+    const starting = testPawl({ jobs: [], now: "2027-01-01T00:00:00Z", patience: "5m" });
     Object.assign(testingLimits, usual);
     const pawl = await starting;
     void pawl.work([...jobs, old], { tags });

@@ -31,7 +31,7 @@ export const largeValues: readonly Mutant[] = [
     file: "src/jobs/apply/applychanges.ts", find: 'job, "update");', put: 'job, "redrive");',
   }),
   mutant("H47e", "an update reaches unfinished runs before the upgrade", units, {
-    file: "src/jobs/apply/enlarged-runs.ts", find: ' || !supports(state, "lateLargeValues")', put: "",
+    file: "src/migrations/enlarged-runs.ts", find: ' || !supports(state, "lateLargeValues")', put: "",
   }),
   mutant("H47c", "all large results leave at once", "test/worker/session.test.ts", {
     file: "src/worker/result-window.ts", find: "this.sentBytes >= limits.resultsInFlightBytes", put: "false",

@@ -10,11 +10,6 @@ export const overruns: readonly Mutant[] = [
   mutant("H7e", "a member ends an attempt whose handler is still executing", units, {
     file: member, find: "endAtMs: nowMs + limits.overrunMaxMs", put: "endAtMs: nowMs",
   }),
-  mutant("H7e", "the leader isn't told that a worker waits for its handlers", units, {
-    file: "src/cluster/workers/attached.ts",
-    find: ", mayOverrun: true }",
-    put: " }",
-  }),
   mutant("H7e", "the leader doesn't wait for a handler", units, {
     file: "src/planner/deadlines.ts", find: "BUILT_IN_TYPES.has(spec.jobType) ? 0", put: "true ? 0",
   }),
@@ -24,7 +19,7 @@ export const overruns: readonly Mutant[] = [
   mutant("H7h", "a handler that finishes after its timeout runs again", units, {
     file: member, find: " && !isFinished)", put: ")",
   }),
-  mutant("H7h", "an older library's handler that was cut short succeeds", units, {
+  mutant("H7h", "a handler that was cut short succeeds without late_results", units, {
     file: member, find: " && !mayBeCutShort", put: "",
   }),
   mutant("H7h", "a handler that returns because of its stop succeeds", "test/library/stops.test.ts", {

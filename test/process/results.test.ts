@@ -18,7 +18,7 @@ async function fromHttpWorker(near: Client, far: Client): Promise<void> {
     near.nodes.take("w", { instance: "of-the-test", types: ["resize"], ...fields });
   const { receipt } = await near.jobs.upsert({ job_id: "resize", job_type: "resize", keep_result: true }, set);
   const { newest: token, features } = await take({ wait });
-  assert.equal(features?.join(" "), "progress steps overrun workflows keep_open hooks light_types large_values current_step move");
+  assert.equal(features?.join(" "), "progress steps overrun workflows keep_open hooks light_types current_step move");
   for (const progress of [{ percent: 5 }, "x".repeat(5_000)]) await take({ newest: token, running: [{ token, progress }] });
   const { execution_id: runId = "", progress, seen } = await far.jobs.result("resize", { wait, seen: "0" });
   assert.deepEqual([progress, (await far.executions.get(runId)).progress], [{ percent: 5 }, { percent: 5 }]);

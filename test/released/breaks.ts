@@ -20,4 +20,10 @@ export const breaks: readonly Break[] = [
   { step: "Each attempt begins in the context in which its worker began" },
   { step: "A process that has doubled" },
   { step: "whose address begins with a dot" },
+  { step: "These options did nothing", gone: "large_values" },
+  { step: "These options did nothing", gone: "large-values" },
+  { step: "These options did nothing", gone: "largeValues" },
+  { step: "These options did nothing", gone: "lost_if_evicted" },
+  { step: "These options did nothing", gone: "lost-if-evicted" },
+  { step: "These options did nothing", gone: "{apply_name} returns features" },
 ];

@@ -24,8 +24,32 @@ function lostAttempts(version: number, executionIds: readonly string[]): readonl
   }));
 }
 
+function largeValues(version: number, keys: readonly string[]): readonly Corrected[] {
+  return keys
+    .flatMap((key) => [`early-${key}`, `late-${key}`])
+    .map((id) => ({
+      version,
+      call: "data of a node",
+      at: ["jobs", id, "large_values"],
+      now: undefined,
+      why: "jobs showed an option that does nothing",
+    }));
+}
+
+const scans = ["depot:scan:finished", "depot:scan:waiting"];
+const ONLY_FOR_OLD_PROGRAMS = "only the command line of 0.7.0 read this list, which never changed";
+
 // oxfmt-ignore
 export const corrected: readonly Corrected[] = [
+  ...largeValues(6, scans),
+  ...largeValues(7, [...scans, "yard:survey:redriven", "yard:survey:updated"]),
+  ...largeValues(8, [...scans, "yard:survey:updated"]),
+  ...["/apply/early", "/apply/late"].flatMap((path) => [
+    ...[4, 5, 6, 7, 8].map((version) => ({
+      version, call: "data of a node, what version 3 added", at: [path, "features"], now: undefined, why: ONLY_FOR_OLD_PROGRAMS,
+    })),
+    { call: "data of a held node", at: ["third", path, "features"], now: undefined, why: ONLY_FOR_OLD_PROGRAMS },
+  ]),
   ...lostAttempts(1, ["4cqjrvrz-4", "4cqjrvrz-s"]),
   ...lostAttempts(2, ["zmgqtdde-4", "zmgqtdde-1e"]),
   ...["early-alert", "late-alert"].map((id) => ({

@@ -39,7 +39,8 @@ const addedInV2 = ["heartbeat_timeout", "max_concurrent", "concurrency_key", "qu
 const addedInV3 = ["every_node", "owner", "output_encoding", "exit_codes", "status_codes", "keep_output", "inputs"];
 const addedInV4 = ["traceparent"];
 const addedInV5 = ["rate", "burst", "keep", "give_up_on_timeout", "lost_if_evicted"];
-const addedInV6 = ["large_values"];
+/** Its only field, `large_values`, is no longer shown. */
+const addedInV6: readonly string[] = [];
 const addedInV7 = ["wait_for_target"];
 const addedInV8 = ["expires"];
 

@@ -133,7 +133,7 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   if (version.number > 2) await fillV3(filler, "early");
   if (version.number > 7) await fillV8(filler, "early");
   if (version.number > 6) await fillV7(filler, "early", version.number);
-  if (version.number > 5) await fillV6(filler, "early");
+  if (version.number > 5) await fillV6(filler, "early", version.number);
   // Version 4 comes last, so that its backup has everything.
   if (version.number > 4) await fillV5(filler, "early");
   if (version.number > 3) await fillV4(filler, "early");
@@ -147,7 +147,7 @@ export async function fillSingleNode<T>(node: DatedNode, version: Version, inspe
   if (version.number > 2) await fillV3(filler, "late");
   if (version.number > 7) await fillV8(filler, "late");
   if (version.number > 6) await fillV7(filler, "late", version.number);
-  if (version.number > 5) await fillV6(filler, "late");
+  if (version.number > 5) await fillV6(filler, "late", version.number);
   if (version.number > 4) await fillV5(filler, "late");
   if (version.number > 3) await fillV4(filler, "late");
   if (version.number > 6) await scheduleIncremental(filler);

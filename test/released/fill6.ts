@@ -3,6 +3,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { supports } from "../../src/base/state-versions.ts";
 import { TOKEN, until } from "../support/processes.ts";
 import type { DatedNode } from "./dated.ts";
 import type { Age } from "./fill2.ts";
@@ -18,7 +19,7 @@ export const inTime = { timeout: WAIT_MAX_MS };
 const days = { timeout: "3d" };
 
 /** Like `openOffice`. `turns` has the payloads of the jobs with a concurrency key, in the order in which they started. */
-export async function openDepot(node: DatedNode, age: Age, phase: "written" | "opened") {
+export async function openDepot(node: DatedNode, age: Age, phase: "written" | "opened", scanSettings: object = {}) {
   const url = pathToFileURL(join(node.build, "dist/library/index.js")).href;
   const { connect, defineJob, defineWorkflow, GiveUp, stopWork } = (await import(url)) as typeof import("pawl/jobs");
   const namespace = `${age}-depot`;
@@ -34,7 +35,7 @@ export async function openDepot(node: DatedNode, age: Age, phase: "written" | "o
   const total = defineJob("total", { run: (_: { key: string }, { upstream }) => [phase, ...upstream.map(({ result }) => result ?? null)] });
   const gate = defineWorkflow("gate", { run: (_: string, { waitFor }) => waitFor("open", days) });
   const scan = defineWorkflow("scan", {
-    largeValues: true,
+    ...scanSettings,
     async run(_: string, { step, waitFor }) {
       const page = await step("page", () => phase + LARGE);
       await waitFor("go", days);
@@ -179,9 +180,9 @@ export async function fillPastDays(filler: Filler): Promise<void> {
   await node.end("SIGTERM");
 }
 
-export async function fillV6(filler: Filler, age: Age): Promise<void> {
+export async function fillV6(filler: Filler, age: Age, version: number): Promise<void> {
   await filler.send("POST", "/cluster/space/free", { through: PAST_DAYS[age] });
-  await using depot = await openDepot(filler.node, age, "written");
+  await using depot = await openDepot(filler.node, age, "written", supports(version, "oneSizeLimit") ? {} : { largeValues: true });
   await fillWorkflows(filler, depot);
   await fillOperations(filler, depot);
   await fillRemovals(depot);

@@ -112,14 +112,15 @@ async function fillFinal(filler: Filler, { pawl, order }: Yard): Promise<void> {
 async function fillLargeValues(filler: Filler, { pawl, namespace, survey }: Yard, version: number): Promise<void> {
   const [updated, redriven] = [`${namespace}:survey:updated`, `${namespace}:survey:redriven`];
   for (const key of ["updated", "redriven"]) await pawl.enqueue(survey, key, { key });
-  if (!supports(version, "oneSizeLimit")) {
+  const needsSetting = !supports(version, "oneSizeLimit");
+  if (needsSetting) {
     await filler.see({ [redriven]: "failed" });
-    await pawl.jobs(survey).redrive({ steps: "resume", largeValues: true });
+    await pawl.jobs(survey).redrive({ steps: "resume", ...({ largeValues: true } as object) });
   }
   for (const id of [updated, redriven]) {
     await until(`${id} rests`, WAIT_MAX_MS, async () => (await pawl.status(id)).waits?.some(({ name }) => name === "go") === true);
   }
-  await filler.send("PUT", `/jobs/${updated}`, { large_values: true });
+  if (needsSetting) await filler.send("PUT", `/jobs/${updated}`, { large_values: true });
 }
 
 /** The header of a copy of the call that pauses the job `AGE-copied`. */

@@ -33,7 +33,7 @@ class SettingsTest(unittest.TestCase):
             by_id, by_key = jobs.enqueue(echo, 0), jobs.enqueue(echo, 0, key="k")
             with self.assertRaisesRegex(pawl.Rejected, "262144"):
                 jobs.signal(by_id, "text", text + "x")
-            jobs.signal(by_id, "text", text, large_values=False)
+            jobs.signal(by_id, "text", text)
             jobs.signal(echo, "k", "text", text)
             self.assertTrue(by_id.result() == by_key.result() == text)
             self.assertRaisesRegex(pawl.JobFailed, "the limit is 262144;", jobs.enqueue(echo, len(text) + 1).result)

@@ -49,7 +49,7 @@ class LightTypesTest(unittest.TestCase):
 
 
 class WorkerTest(unittest.TestCase):
-    def start(self, handler, *answers, refuse=lambda body: None, types=("t",), version="0.8.0", **options):
+    def start(self, handler, *answers, refuse=lambda body: None, types=("t",), **options):
         """The worker's waiting calls get `answers`, and what is put into `self.answers` later."""
         self.answers, self.results, self.polls, self.errors = SimpleQueue(), {}, [], []
         # A late call from an earlier worker must not take this worker's answers.
@@ -59,7 +59,7 @@ class WorkerTest(unittest.TestCase):
 
         def respond(request):
             if request.path.endswith("/auth/me"):
-                return 200, {"version": version}
+                return 200, {"version": "0.8.0"}
             body = json.loads(request.body)
             if refusal := refuse(body):
                 return refusal
@@ -208,12 +208,6 @@ class WorkerTest(unittest.TestCase):
             self.start(lambda _: None)
             until(lambda: self.polls)
         self.assertEqual(self.polls[0]["light_types"], ["t"])
-
-    def test_a_worker_hands_back_what_an_old_member_gives_it_and_leaves(self):
-        self.start(lambda _: self.fail(), {"attempts": [attempt(1)], "features": ["steps"]}, version="0.7.0")
-        self.assertEqual(self.outcomes(1), {"1": "declined"})
-        self.thread.join(60)
-        self.assertEqual([error.code for error in self.errors], ["upgrade_pending"])
 
     def test_an_async_handler_can_neither_end_the_worker_nor_keep_it_running(self):
         started, release = threading.Event(), threading.Event()

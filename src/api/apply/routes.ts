@@ -46,8 +46,7 @@ export function applyRoutes(backend: Backend, system: System): readonly Route[] 
         const { answer, headers } = await read(backend, origin, request, query.consistency);
         const { row, stateVersion, items, cursor = null } = answer;
         const listed = items.map(({ kind, id, source }) => ({ kind, name: id, digest: source }));
-        const features = [...schemas.applyFeatures];
-        const body = { name, version: row?.version ?? 0, features, last_apply: lastApply(row, caller), items: listed, cursor };
+        const body = { name, version: row?.version ?? 0, last_apply: lastApply(row, caller), items: listed, cursor };
         return { body: { ...body, state_version: stateVersion }, headers };
       },
     }),

@@ -83,12 +83,13 @@ function withPayload(schema: Json): Json {
   return properties?.["payload"] === undefined ? schema : { ...schema, properties: { ...properties, payload } };
 }
 
-/** Converts a schema to plain JSON, using only keywords that client generators support. */
+/** Converts a schema to plain JSON, using only keywords that client generators support. Drops `unlisted` fields. */
 function simplify(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(simplify);
   if (typeof value !== "object" || value === null) return value;
   const { patternProperties, ...fields } = value as Json;
-  const out = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, simplify(field)]));
+  const listed = Object.entries(fields).filter(([, field]) => (field as Json | null | undefined)?.["deprecated"] !== true);
+  const out = Object.fromEntries(listed.map(([name, field]) => [name, simplify(field)]));
   if ("const" in out) {
     out["enum"] = [out["const"]];
     delete out["const"];

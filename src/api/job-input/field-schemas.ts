@@ -5,7 +5,7 @@ import type { TOptional, TSchema, TUnsafe } from "typebox";
 import type { FieldKind } from "../../definition/fields.ts";
 import { inputFields, shownFields, type ChangeableFields, type Field, type NewFields, type ShownFields } from "../../definition/table.ts";
 import { limits } from "../../limits.ts";
-import { closed, text } from "../../protocol/schema-parts.ts";
+import { closed, text, unlisted } from "../../protocol/schema-parts.ts";
 
 type Shapes<T> = { [Name in keyof T]-?: undefined extends T[Name] ? TOptional<TUnsafe<Exclude<T[Name], undefined>>> : TUnsafe<T[Name]> };
 
@@ -46,7 +46,12 @@ const shapers: Readonly<Record<FieldKind, readonly [Shaper, Shaper]>> = {
   group: [({ parts }) => Type.Object(inputsOf(parts), closed), ({ parts }) => Type.Object(outputsOf(parts))],
 };
 
-const inputOf: Shaper = (field) => shapers[field.kind][0](field);
+function shapeFor(field: Field, side: 0 | 1): TSchema {
+  const shape = shapers[field.kind][side](field);
+  return field.use === "internal" ? Type.Unsafe({ ...shape, ...unlisted }) : shape;
+}
+
+const inputOf: Shaper = (field) => shapeFor(field, 0);
 
 function inputsOf(fields: readonly Field[]): Record<string, TSchema> {
   return Object.fromEntries(fields.map((field) => [field.name, Type.Optional(inputOf(field))]));
@@ -55,7 +60,7 @@ function inputsOf(fields: readonly Field[]): Record<string, TSchema> {
 function outputsOf(fields: readonly Field[]): Record<string, TSchema> {
   return Object.fromEntries(
     fields.map((field) => {
-      const shape = field.optional && field.kind === "group" ? inputOf(field) : shapers[field.kind][1](field);
+      const shape = field.optional && field.kind === "group" ? inputOf(field) : shapeFor(field, 1);
       return [field.name, field.optional ? Type.Optional(shape) : shape];
     }),
   );

@@ -19,12 +19,12 @@ export function changeIn(value: unknown): unknown {
   return Object.fromEntries(named);
 }
 
-/** An older CLI exports these read-only fields by mistake. We can recognize its exports because they include all the defaults. */
-const newerStateFields = ["managed_by", "awaited_run", "skips", "warning", "copies", "copy_of"];
+/** Exports by earlier releases can have these, which no request takes. We can recognize them because they include all the defaults. */
+const strayFields = ["managed_by", "awaited_run", "skips", "warning", "copies", "copy_of", "large_values"];
 
 function isOlderExport(value: unknown): value is Readonly<Record<string, unknown>> {
   const isWhole = typeof value === "object" && value !== null && "delivery" in value && "placement" in value && "labels" in value;
-  return isWhole && newerStateFields.some((name) => name in value);
+  return isWhole && strayFields.some((name) => name in value);
 }
 
 /** Converts a job response into a request for a new job. Returns undefined if `value` isn't a job response (A16). */

@@ -18,7 +18,7 @@ const {
 } = jobsQuery.properties;
 const { limit: _limit, sort: _order, ...ofExecutions } = executionsQuery.properties;
 const { consistency, cursor, namespace, search } = ofJobs;
-const { action, select, steps, force, large_values: largeValues, dependants, final } = newOperation.properties;
+const { action, select, steps, force, dependants, final } = newOperation.properties;
 
 export const jobCountsQuery = input(ofJobs);
 const STATUS = `(?:${listedStatuses.join("|")})`;
@@ -35,7 +35,7 @@ export const statusCountsQuery = input({
 export const executionCountsQuery = input(ofExecutions);
 const field = Type.Optional(Type.Enum(["label", "owner"], { description: "The default is label" }));
 export const suggestionsQuery = input({ field, search, namespace, limit, cursor, consistency });
-export const previewedOperation = input({ action, select, steps, force, large_values: largeValues, dependants, final, cursor });
+export const previewedOperation = input({ action, select, steps, force, dependants, final, cursor });
 
 const progress = {
   complete: Type.Boolean({ description: "False if the scan ran out of time. Repeat the request with the cursor to continue it" }),

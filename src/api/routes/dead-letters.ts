@@ -110,16 +110,16 @@ function decisionRoutes(backend: Backend): readonly Route[] {
   ];
 }
 
-function stepsIn({ steps, retry, force, large_values: isLarge }: Omit<RedrivesBody, "jobs">): RedriveChoice {
-  const flags = { ...(force === true && { force }), ...(isLarge === true && { hasLargeValues: isLarge }) };
+function stepsIn({ steps, retry, force }: Omit<RedrivesBody, "jobs">): RedriveChoice {
+  const flags = force === true && { force };
   if (retry === undefined) return { ...(steps && { steps }), ...flags };
   if (steps === "fresh") throw new PawlError("unprocessable", "retry: only applies to a run that resumes", { field: "retry" });
   return { steps: "resume", retry, ...flags };
 }
 
 function previewOf(query: Static<typeof deadLettersQuery>): RedriveChoice {
-  const { preview_steps: steps, preview_retry: retry, preview_force: force = false, preview_large_values: isLarge = false } = query;
-  const choice = stepsIn({ ...(steps && { steps }), ...(retry && { retry: retry.split("\n") }), force, large_values: isLarge });
+  const { preview_steps: steps, preview_retry: retry, preview_force: force = false } = query;
+  const choice = stepsIn({ ...(steps && { steps }), ...(retry && { retry: retry.split("\n") }), force });
   return { ...choice, ...(query.preview === "in_bulk" && { isBulk: true }) };
 }
 

@@ -137,7 +137,7 @@ async function knownTypes(backend: Backend, consistency: Consistency | undefined
 
 /**
  * The summary goes first, or cancelling the last item would start it. The leader cancels the others in the same entry (H22j), so their own
- * requests only fetch the replies, unless the leader is of 0.7.0. Returns how many jobs were cancelled.
+ * requests only fetch the replies. Returns how many jobs were cancelled.
  */
 async function cancelGroup(backend: Backend, origin: ChangeOrigin, group: Group, running: "leave" | "cancel"): Promise<number> {
   // Cancelled jobs are sent too, so that a request that is repeated with its idempotency key gets the same count.

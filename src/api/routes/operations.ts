@@ -19,7 +19,7 @@ import { searchIn } from "./list-filters.ts";
 
 const CANCEL_FILTERS = ["recurring", "deleted"];
 /** These leave out so little that they don't stand in for `all`. */
-const WIDE_FILTERS = ["alerts", "paused", ...CANCEL_FILTERS];
+const WIDE_FILTERS = ["paused", ...CANCEL_FILTERS];
 /** These take a paused job only if the filter asks for paused jobs. */
 const STARTING: readonly OperationAction[] = ["trigger", "wake", "redrive"];
 
@@ -119,7 +119,7 @@ function throwNotFound(id: string): never {
 }
 
 async function begin(backend: Backend, { body, origin, caller }: Call<NewOperationBody, unknown>): Promise<Result> {
-  const { action, all, rate, dry_run: isDry, running, dependants, steps, force, large_values: isLarge, reason } = body;
+  const { action, all, rate, dry_run: isDry, running, dependants, steps, force, reason } = body;
   const select = selectionOf(body);
   if (Object.keys(select).every((name) => WIDE_FILTERS.includes(name)) && select.paused !== true && all !== true) {
     const problem = body.select.paused === undefined ? "is empty" : "only leaves out paused jobs";
@@ -129,8 +129,8 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     const field = running === undefined ? "dependants" : "running";
     throw new PawlError("unprocessable", `${field}: only applies to cancel`, { field });
   }
-  if (action !== "redrive" && (steps ?? force ?? isLarge) !== undefined) {
-    const field = steps !== undefined ? "steps" : force === undefined ? "large_values" : "force";
+  if (action !== "redrive" && (steps ?? force) !== undefined) {
+    const field = steps === undefined ? "force" : "steps";
     throw new PawlError("unprocessable", `${field}: only applies to redrive`, { field });
   }
   if (action !== "put_aside" && reason !== undefined)
@@ -142,7 +142,6 @@ async function begin(backend: Backend, { body, origin, caller }: Call<NewOperati
     ...finalityOf(body),
     ...(steps && { steps }),
     ...(force === true && { force }),
-    ...(isLarge === true && { hasLargeValues: isLarge }),
   };
   if (action !== "cancel") await checkExactSearch(select.search, (search) => countSelected(backend, origin, action, { ...select, search }));
   const { jobId: id = "", index } = await backend.change({ kind: "operate", action, select, rate, isDry, ...also }, origin);
@@ -194,7 +193,7 @@ export function selectionOf({ action, select }: Pick<NewOperationBody, "action" 
   const sparesPaused = STARTING.includes(action) && select.status !== "paused" && countedAs !== "paused";
   const paused = select.paused ?? (sparesPaused ? false : undefined);
   const named: Selection = { ...others, ...searchIn(select, "select.match"), jobType, countedAs, lastStatus, due, paused };
-  return Object.fromEntries(Object.entries(named).filter(([, value]) => isSet(value)));
+  return Object.fromEntries(Object.entries(named).filter(([name, value]) => name !== "alerts" && isSet(value)));
 }
 
 function isSet(value: unknown): boolean {

@@ -64,7 +64,6 @@ export function surveyRoutes(backend: Backend): readonly Route[] {
             select: selectionOf(body),
             steps: body.steps,
             force: body.force || undefined,
-            hasLargeValues: body.large_values || undefined,
             dependants: body.dependants,
             ...finalityOf(body),
           },

@@ -88,7 +88,6 @@ export const takeRequest = input({
   running: optional(Type.Array(running, { maxItems: 2 * limits.slotsMax })),
   features: optional(Type.Array(name, { maxItems: 16, description: "With `steps`, the worker gets runs that need them" })),
   steps: optional(Type.Array(step, { maxItems: limits.takeBatchMax, description: "Finished steps to store, in order" })),
-  overrun_types: optional(Type.Array(jobType, { maxItems: limits.offeredTypesMax, description: "Does nothing" })),
   light_types: optional(
     Type.Array(jobType, { maxItems: limits.lightTypesMax, description: "Job types to get in groups. Needs `light_types` in `features`" }),
   ),
@@ -153,7 +152,6 @@ const attempt = Type.Object({
   steps: optional(Type.Array(Type.Object({ name: text, kind: Type.Enum(jobStepKinds), value: text }), { description: "Don't run these" })),
   workflow: optional(workflow),
   promoted: optional(Type.Object(workflowFields, forLibraries)),
-  large_values: optional(Type.Boolean({ description: "True for a worker with this feature, and of no other use" })),
   chosen_settings: optional(Type.Array(text, { description: "With this feature: the job's fields that aren't at their defaults" })),
   step_key: optional(Type.String({ description: "The start of each step's key. Default: execution_id" })),
   ask_first: optional(Type.Boolean({ description: "Ask for room before the first step or sleep" })),

@@ -75,7 +75,7 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
 }
 
 /** What every response offers. Workers wait for a name before they use its fields. */
-const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "large_values", "current_step", "move"];
+const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "current_step", "move"];
 
 function declaresSteps({ features }: TakeBody): boolean {
   return features?.includes("steps") === true;
@@ -272,8 +272,6 @@ function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: rea
   if (checkpoint !== undefined) sent.checkpoint = JSON.parse(checkpoint);
   if (details.steps) Object.assign(sent, sentStart(details.steps));
   if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
-  // Without this, the libraries of 0.7.0 would apply their smaller limits.
-  if (features.includes("large_values")) sent.large_values = true;
   if (features.includes("chosen_settings") && details.settings)
     sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
   if (inputs) sent.inputs = inputs;

@@ -17,7 +17,7 @@ import type { OutputSink } from "../../worker/executor.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { AttachRefusal, FromWorker, MemberFrame, ToWorker, WorkerFrame, WorkerHello } from "../../worker/remote/messages.ts";
 import { OFFER_HEADER, SHELL_USER_HEADER, siftForOlder, STATE_VERSION_HEADER } from "../../worker/remote/older-workers.ts";
-import { requests, welcomeFlags, type ReplyFields, type RequestFields, type RequestKind } from "../../worker/remote/requests.ts";
+import { requests, type ReplyFields, type RequestFields, type RequestKind } from "../../worker/remote/requests.ts";
 import { decodeWorkerFrame, encodeMemberFrame } from "../../worker/remote/wire.ts";
 import { withOpenSecrets } from "../../worker/startdetails.ts";
 import type { ResultBatch, StartBatch } from "../../worker/types.ts";
@@ -172,7 +172,6 @@ export class WorkerSockets {
     this.access = access;
     this.connections = connections;
     this.unsent = unsent;
-    this.sockets.on("headers", (lines) => lines.push(`${OFFER_HEADER}: 1`));
     door.listen(
       (messages) => messages.forEach((message) => this.pass(message)),
       (executionId, token) => this.heard(executionId, token),
@@ -306,7 +305,7 @@ export class WorkerSockets {
     if (message.kind === "welcome") {
       conn.followsMembers = !conn.isProxied;
       const servers = conn.isProxied ? [] : this.servers; // (S5)
-      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, ...welcomeFlags });
+      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, takesTargets: true });
     }
     if (message.kind === "start") return this.start(conn, message.batch);
     if (message.kind === "forget") this.forget(conn, new Set(message.tokens));

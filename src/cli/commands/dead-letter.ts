@@ -310,7 +310,6 @@ async function previewRedrive(
     ...(steps && { preview_steps: steps }),
     ...(retry && { preview_retry: retry.join("\n") }),
     preview_force: options.force === true,
-    ...(options.largeValues && { preview_large_values: true }),
   };
   const preview: DeadLetterFilter = { preview: options.all ? "in_bulk" : "by_id", ...choice };
   const found = options.all

@@ -1,6 +1,6 @@
 // Carries out a deploy: observes the machines, asks the planner for the next step, and takes it.
 
-import { existsSync, renameSync, rmSync, statSync } from "node:fs";
+import { existsSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { assert, PawlError } from "../../base/errors.ts";
 import type { Client, Cluster, Node } from "../../client/index.ts";
@@ -171,15 +171,9 @@ export class Deployment {
   private async backUp(client: Client): Promise<void> {
     const { saveBackup } = await import("../../offline.ts");
     const file = join(this.parts.folder, BACKUP_FILE);
-    // An older node backs up whatever it has applied. This read makes it catch up first.
-    await client.nodes.list();
     if (existsSync(file)) renameSync(file, file.replace(/(?=\.pawl$)/, `-${statSync(file).mtime.toISOString().replaceAll(/[:.]/g, "-")}`));
-    // Under heavy load, a healthy node of 0.6.0 can leave a deleted row in its backup.
-    for (let left = serviceLimits.deployBackupAttempts; left > 0; left--) {
-      if (!(await saveBackup(file, await client.cluster.backup(), () => undefined)).rowsDiffer) return;
-      if (left > 1) rmSync(file);
-    }
-    const next = "deploy again under less load. If that doesn't help, the member that took it is damaged, so resync it";
+    if (!(await saveBackup(file, await client.cluster.backup(), () => undefined)).rowsDiffer) return;
+    const next = "the member that took it is damaged, so resync it";
     throw new PawlError("quarantined", `${file} isn't intact; ${next}`);
   }
 

@@ -10,7 +10,6 @@ export type StepFlags = {
   readonly fresh?: boolean;
   readonly retry?: readonly string[];
   readonly force?: boolean;
-  readonly largeValues?: boolean;
 };
 
 export function addStepFlags(command: Command): Command {
@@ -18,7 +17,6 @@ export function addStepFlags(command: Command): Command {
     .option("--resume", "continue the failed run, with its keys and stored steps; usually the default")
     .option("--fresh", "start over, with new keys")
     .option("--retry <step>", "resume, and run this step again although its failure is stored (repeatable)", collect)
-    .option("--large-values", "does nothing")
     .option("--force", "redrive jobs although their work may have been undone");
 }
 
@@ -26,22 +24,17 @@ function collect(name: string, earlier: readonly string[] = []): string[] {
   return [...earlier, name];
 }
 
-type StepChoice = { readonly steps?: "resume" | "fresh"; readonly retry?: readonly string[]; readonly large_values?: true };
+type StepChoice = { readonly steps?: "resume" | "fresh"; readonly retry?: readonly string[] };
 
-export function stepChoice({ resume, fresh, retry, largeValues }: StepFlags): StepChoice {
+export function stepChoice({ resume, fresh, retry }: StepFlags): StepChoice {
   if (resume && fresh) throw new PawlError("invalid", "give either --resume or --fresh, not both");
   if (retry && fresh) throw new PawlError("invalid", "--retry resumes the run, so it can't be combined with --fresh");
-  const room = largeValues && { large_values: largeValues };
-  if (retry) return { steps: "resume", retry, ...room };
-  return { ...((resume || fresh) && { steps: resume ? "resume" : "fresh" }), ...room };
+  if (retry) return { steps: "resume", retry };
+  return resume || fresh ? { steps: resume ? "resume" : "fresh" } : {};
 }
 
 /** For an operation, which selects jobs that nobody has looked at. */
-export function bulkStepChoice(flags: StepFlags & SelectionFlags): {
-  readonly steps?: "resume" | "fresh";
-  readonly force?: true;
-  readonly large_values?: true;
-} {
+export function bulkStepChoice(flags: StepFlags & SelectionFlags): { readonly steps?: "resume" | "fresh"; readonly force?: true } {
   if (flags.retry) {
     const filter = deadLetterWords(flags);
     const command = filter && typeable(["pawl", "dead-letter", "redrive", ...filter]);

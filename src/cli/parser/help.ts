@@ -86,7 +86,7 @@ const jobSections: Sections = {
     "--anchor --calendar --on-holiday --dst- --paused",
   "Where to run:": "--node --every-node --at-boot",
   "Failures, overlaps and missed runs:":
-    "--retry-delay --heartbeat-timeout --give-up-on-timeout --wait-for-target --lost-if-evicted --at-most-once --overlap --misfire",
+    "--retry-delay --heartbeat-timeout --give-up-on-timeout --wait-for-target --at-most-once --overlap --misfire",
   "Limits and queues:": "--priority --queue --max-concurrent --concurrency-key --cpu --memory",
   "Organizing jobs:": "--description --owner --label --namespace",
 };

@@ -9,7 +9,10 @@ import type { Job } from "../app/types.ts";
 export type Fields = Readonly<Record<string, unknown>>;
 
 const WRITTEN_BY_HAND = ["job_type", "schedule_time", "schedule", "depends_on", "alert", "payload"];
-const NAMES = [...WRITTEN_BY_HAND, ...inputFields.filter(({ fixed }) => !fixed).map(({ name }) => name)] as readonly (keyof Job)[];
+const NAMES = [
+  ...WRITTEN_BY_HAND,
+  ...inputFields.filter(({ fixed, use }) => !fixed && !use).map(({ name }) => name),
+] as readonly (keyof Job)[];
 /** These fields are patched key by key, with null removing a key. All other fields are replaced whole. */
 const MERGED = new Set(["schedule", "dst", "alert", "match", ...groupNames]);
 

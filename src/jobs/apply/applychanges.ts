@@ -57,7 +57,7 @@ import { noRunRoom } from "../run-room.ts";
 import { expectHook } from "../families/hooks.ts";
 import { isGroupItem } from "../families/relatives.ts";
 import { listJob } from "../finished/unfiled.ts";
-import { enlargeRuns } from "./enlarged-runs.ts";
+import { enlargeRuns } from "../../migrations/enlarged-runs.ts";
 import { claimId, keepId } from "../families/kept-ids.ts";
 import { awaitOutcome, ignoreOutcome } from "./late-outcomes.ts";
 import { carryEvents, isSeriesJob, recordedEvents, unrecordEvent } from "../schedules/events.ts";

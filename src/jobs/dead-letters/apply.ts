@@ -37,7 +37,7 @@ import { familyOf } from "../families/relatives.ts";
 import { classText } from "../../definition/stored.ts";
 import { classFits } from "../policies.ts";
 import { managerOf } from "../managed/table.ts";
-import { enlargeRuns, specWithLargeValues } from "../apply/enlarged-runs.ts";
+import { enlargeRuns, specWithLargeValues } from "../../migrations/enlarged-runs.ts";
 import { roomFor } from "../apply/newjob.ts";
 import { reclass } from "../apply/reclass.ts";
 

@@ -21,14 +21,8 @@ import { isFailedStep, waitsOf } from "../workflows/rules.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
-import {
-  CHILD_NEEDS_ROOM,
-  isStepTooLarge,
-  needsLargeValues,
-  STEP_NEEDS_ROOM,
-  STEP_NOT_STORED,
-  STEP_TOO_LARGE,
-} from "../../definition/large-values.ts";
+import { isStepTooLarge, STEP_NOT_STORED } from "../../definition/large-values.ts";
+import { CHILD_NEEDS_ROOM, needsLargeValues, STEP_NEEDS_ROOM, STEP_TOO_LARGE } from "../../migrations/large-values.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */

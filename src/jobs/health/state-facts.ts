@@ -17,7 +17,7 @@ import type { Waits } from "../views.ts";
 import { deliveryOf } from "../views/delivery.ts";
 import type { HealthFacts, LimitUse, RunsWithoutNode, SlotHolder, TokenFacts } from "./facts.ts";
 import { hasRunRoomIn } from "../run-room.ts";
-import { acceptsJob, lacksLargeValues, matchesTags, mayRun, type RunNeeds } from "../apply/admission.ts";
+import { acceptsJob, matchesTags, mayRun, type RunNeeds } from "../apply/admission.ts";
 import type { NodeRow } from "../tables/nodes.ts";
 import { leftoverAdvice } from "../views/leftovers.ts";
 import { blockersOf, eligibleNodes, jobWaitsFor } from "../views/waiting.ts";
@@ -211,8 +211,8 @@ class MissingNodes {
   add(job: number, count: number): void {
     const { state, byNeeds } = this;
     if (!state.jobs.pool.has(job)) return;
-    const { jobType, placement, everyNode, hasLargeValues, isUntrusted } = state.classOf(job).spec;
-    const needs = [state.spaceOf(job).name, jobType, everyNode, hasLargeValues, isUntrusted, placement.mode, placement.tags].join(" ");
+    const { jobType, placement, everyNode, isUntrusted } = state.classOf(job).spec;
+    const needs = [state.spaceOf(job).name, jobType, everyNode, isUntrusted, placement.mode, placement.tags].join(" ");
     const group = byNeeds.get(needs) ?? this.groupOf(job);
     byNeeds.set(needs, group);
     group.count += count;
@@ -248,7 +248,6 @@ class MissingNodes {
     const { tags, mode } = spec.placement;
     const accepting = this.up.filter((node) => acceptsJob(node, spec));
     if (accepting.length === 0) return `the type ${spec.jobType}`;
-    if (accepting.every((node) => lacksLargeValues(node, spec))) return `large_values for the type ${spec.jobType}`;
     if (accepting.some((node) => matchesTags(node, spec.placement))) return `a suitable node for the type ${spec.jobType}`;
     return tags.length === 1 ? `the tag ${tags[0]}` : `${mode} of the tags ${tags.toSorted().join(", ")}`;
   }

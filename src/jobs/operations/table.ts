@@ -50,7 +50,7 @@ export type Selection = {
   /** These two require state version 5. `error` is a part of a dead letter's error. */
   readonly countedAs?: CountedStatus | undefined;
   readonly error?: string | undefined;
-  /** Only a leader of 0.7.0 reads it. No filter selects an alert. */
+  /** Nothing reads it, but operations up to state version 8 may have stored it. */
   readonly alerts?: boolean | undefined;
   /** These two are only for a cancel, and require state version 5. False leaves out recurring jobs. */
   readonly recurring?: boolean | undefined;

@@ -14,7 +14,6 @@ export type OperationParams = {
   readonly final?: true | undefined;
   readonly steps?: RedriveSteps | undefined;
   readonly force?: true | undefined;
-  readonly hasLargeValues?: true | undefined;
   readonly note?: string | undefined;
 };
 

@@ -32,7 +32,7 @@ export function unansweredAt(state: State, nowMs: number): RequestCounts {
   return unanswered;
 }
 
-/** A worker of 0.7.0 takes at most twice its slots. */
+/** A worker without `freesSlots` takes at most twice its slots. */
 export function freedMaxOf({ worker, slots }: NodeRow): number {
   return worker === undefined || worker.offer.freesSlots === true ? targetLimits.freedMax : Math.min(slots, targetLimits.freedMax);
 }

@@ -101,7 +101,7 @@ export type SurveyQuestion = Continued &
     | { readonly kind: "suggestions"; readonly field: "label" | "owner"; readonly filter: JobFilter; readonly limit: number }
     | ({ readonly kind: "operation_preview"; readonly action: OperationAction } & Pick<
         OperationFields,
-        "select" | "steps" | "force" | "hasLargeValues" | "dependants" | "final"
+        "select" | "steps" | "force" | "dependants" | "final"
       >)
   );
 

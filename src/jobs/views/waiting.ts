@@ -236,14 +236,12 @@ function offers({ offer }: NodeRow, resources: ResourcesSpec | undefined): boole
 }
 
 function explainNoNode(state: State, { needsSteps, abilities = 0, ...spec }: RunNeeds): string {
-  const withoutSteps = needsSteps === true || abilities !== 0 ? eligibleNodes(state, spec) : [];
-  const isForSize = withoutSteps.length === 0 && spec.hasLargeValues === true;
-  const older = (isForSize ? eligibleNodes(state, { ...spec, hasLargeValues: undefined }) : withoutSteps).map(({ id }) => id);
+  const older = needsSteps === true || abilities !== 0 ? eligibleNodes(state, spec).map(({ id }) => id) : [];
   if (older.length > 0) {
     const more = older.length > NODES_NAMED ? ` and ${older.length - NODES_NAMED} more` : "";
     const names = older.slice(0, NODES_NAMED).join(", ") + more;
     const lack = abilities === 0 ? "supports steps" : `declares ${spec.jobType} as a ${abilityNames(abilities).join(" and ")}`;
-    return `waits for a worker that ${isForSize ? "supports large_values" : lack}: ${names} ${older.length === 1 ? "doesn't" : "don't"}`;
+    return `waits for a worker that ${lack}: ${names} ${older.length === 1 ? "doesn't" : "don't"}`;
   }
   const sharing = spec.isUntrusted === true ? eligibleNodes(state, { ...spec, isUntrusted: false }).slice(0, NODES_NAMED) : [];
   if (sharing.length > 0)

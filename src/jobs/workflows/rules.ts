@@ -3,7 +3,8 @@
 
 import { supports } from "../../base/state-versions.ts";
 import { executionId } from "../../base/token.ts";
-import type { LastAttempt, RunValueSizes, StepFault, StepsAtStart, TimelineStep } from "../../definition/steps.ts";
+import type { LastAttempt, StepFault, StepsAtStart, TimelineStep } from "../../definition/steps.ts";
+import type { RunValueSizes } from "../../migrations/large-values.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import { durableMax } from "../capacity.ts";
@@ -47,7 +48,7 @@ export function countedAttempts(state: State, slot: number): number {
 export function lastAttemptOf(state: State, slot: number): LastAttempt | undefined {
   const { retry } = state.classOfLive(slot);
   if (isAtMostOnce(state, slot) || retry.maxAttempts === 1) return "always";
-  // That holds for a workflow on a worker of 0.7.0. Newer ones count its `failures`.
+  // The libraries count a workflow's `failures` themselves.
   if (isWorkflow(state, slot) && !isPromoted(state.live.abilitiesOf(slot))) return "always";
   return countedAttempts(state, slot) >= retry.maxAttempts ? "unless_step" : undefined;
 }

@@ -2,7 +2,8 @@
 
 import type { ByteReader } from "../../base/bytes.ts";
 import { digest } from "../../base/checksum.ts";
-import { areLarge, utf8Length, signalSizeProblem, whichLimit, type RunValueSizes } from "../../definition/steps.ts";
+import { utf8Length, signalSizeProblem } from "../../definition/steps.ts";
+import { areLarge, USUAL_SIGNAL_SIZE, whichLimit, type RunValueSizes } from "../../migrations/large-values.ts";
 import { limits } from "../../limits.ts";
 import type { SignalOrder } from "../commandtypes.ts";
 import { decodeDefinition, settingsOf } from "../definition.ts";
@@ -130,7 +131,7 @@ function logOfLetter({ steps }: State, letter: DeadLetterRow): StepLog | undefin
 
 /** Comes before any other refusal. */
 function sizeProblem(sizes: RunValueSizes, { value }: SignalOrder): Reply | undefined {
-  const message = sizes === "before" ? undefined : signalSizeProblem(value, areLarge(sizes));
+  const message = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "usual" ? USUAL_SIGNAL_SIZE : undefined);
   return message === undefined ? undefined : { kind: "refused", code: "too_large", message, field: "value" };
 }
 

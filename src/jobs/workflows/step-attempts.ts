@@ -1,6 +1,6 @@
 // What jobs and workflows share when an attempt stores a step, or ends without a result (H30).
 
-import { areLarge, stepNameProblem, stepSizeProblem, utf8Length } from "../../definition/steps.ts";
+import { stepNameProblem, stepSizeProblem, utf8Length } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
 import type { RefusedJob } from "../reply.ts";
 import type { State } from "../state.ts";
@@ -12,7 +12,8 @@ import { endExecution, ending } from "../apply/executions.ts";
 import { countFailure } from "../dead-letters/outcomes.ts";
 import { changeKind, openLog } from "./log-lifetime.ts";
 import { supports } from "../../base/state-versions.ts";
-import { escapeBytes, withSizeRemedy } from "../../definition/large-values.ts";
+import { escapeBytes } from "../../definition/large-values.ts";
+import { areLarge, stepSizesOf, withSizeRemedy } from "../../migrations/large-values.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import type { ExecutionView } from "../views.ts";
 
@@ -27,7 +28,7 @@ export function addStep(state: State, slot: number, log: StepLog, step: LoggedSt
   const [count, bytes] = [stepCount(log) + waitsOf(log).length, log.valueBytes - (log.extras?.receivedBytes ?? 0)];
   const sizes = valueSizes(state, state.classOfLive(slot));
   const escaped = areLarge(sizes) ? escapedSoFar(state, log) + escapeBytes(step.value) : 0;
-  const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes + escaped, sizes);
+  const problem = badName ?? stepSizeProblem(step.name, utf8Length(step.value), count, bytes + escaped, stepSizesOf(sizes));
   if (problem !== undefined) {
     const message = supports(state, "lateLargeValues") ? withSizeRemedy(problem, areLarge(sizes)) : problem;
     return { code: badName === undefined ? "too_large" : "invalid", message };

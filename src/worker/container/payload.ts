@@ -142,7 +142,7 @@ function parseLogin(value: unknown, secretOf: SecretOf | undefined): RegistryLog
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-/** How container.mounts lists a named volume. It looks like a path, so that 0.7.0 accepts the setting before an upgrade. */
+/** How container.mounts lists a named volume. */
 const LISTED_VOLUME = "/volume:";
 
 /** Resolves each directory to its real path (O1). Throws if this node doesn't allow mounting a directory or a volume. */

@@ -40,7 +40,7 @@ export type TakeCall = {
   readonly alive: readonly number[];
   readonly results: readonly CallResult[];
   readonly steps?: readonly CallStep[] | undefined;
-  /** It reports a success even if its handler returned because of a timeout, as the Python library of 0.7.0 does. */
+  /** Without `late_results`, it may report a success even if its handler returned because of a timeout. */
   readonly mayBeCutShort?: boolean | undefined;
   readonly lightTypes?: readonly string[] | undefined;
   readonly waitMs: number;

@@ -16,7 +16,7 @@ import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";
 import type { System, Timer } from "../../system.ts";
 import { UPGRADE_DROPPED, type AttachRefusal, type WorkerFrame } from "./messages.ts";
-import { OFFER_HEADER, SHELL_USER_HEADER, STATE_VERSION_HEADER, STEPS_HEADER } from "./older-workers.ts";
+import { OFFER_HEADER, SHELL_USER_HEADER, STATE_VERSION_HEADER } from "./older-workers.ts";
 import { encodeWorkerFrames } from "./wire.ts";
 import { bootId } from "../../base/bootid.ts";
 import { orElse } from "../../base/values.ts";
@@ -30,10 +30,7 @@ export type MemberConnectionOptions = {
   /** CA certificates (PEM) for verifying the cluster's certificate. */
   readonly ca: string | undefined;
   readonly system: System;
-  /**
-   * Returns the worker's pool and the job types that it can't run at the moment. Called for each connection. These fields are sent in a
-   * header, because members of 0.7.0 would reject them in the hello message.
-   */
+  /** Returns the worker's pool and the job types that it can't run at the moment. Called for each connection. */
   readonly offer?: () => Pick<WorkerOffer, "pool" | "withdrawn">;
   readonly shellUser?: string | undefined;
   /** Lets tests substitute a fake connection. */
@@ -48,7 +45,6 @@ export interface Socket {
   on(event: "open" | "close", listener: () => void): unknown;
   on(event: "pong", listener: (data?: Buffer) => void): unknown;
   on(event: "message", listener: (data: Buffer) => void): unknown;
-  on(event: "upgrade", listener: (response: { readonly headers: object }) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "unexpected-response", listener: (request: unknown, response: UpgradeResponse) => void): unknown;
   once(event: "close", listener: () => void): unknown;
@@ -127,7 +123,6 @@ export class MemberConnection {
           "user-agent": USER_AGENT,
           [STATE_VERSION_HEADER]: String(maxStateVersion),
           "pawl-boot-id": this.bootId,
-          [STEPS_HEADER]: "1",
           [OFFER_HEADER]: JSON.stringify(this.options.offer?.() ?? {}),
           [SHELL_USER_HEADER]: encodeURIComponent(this.options.shellUser ?? ""),
         },

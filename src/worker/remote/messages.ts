@@ -3,7 +3,7 @@
 import type { AttachFields } from "../../jobs/attach.ts";
 import type { OutputStream } from "../executor.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "../types.ts";
-import type { ReplyFrame, RequestFrame, WelcomeFlags } from "./requests.ts";
+import type { ReplyFrame, RequestFrame } from "./requests.ts";
 
 export const UPGRADE_DROPPED =
   "a proxy dropped the WebSocket upgrade. It must pass on the Upgrade and Connection headers (see docs/proxies.md)";
@@ -70,7 +70,8 @@ export type OutputFrame = {
 
 export type MemberFrame =
   /** `servers` lists the API addresses of all members, or none behind a proxy. */
-  | ({ readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[] } & WelcomeFlags)
+  /** A worker refuses a member without `takesTargets` as too old. */
+  | { readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[]; readonly takesTargets?: true }
   /** The members have changed since the welcome. */
   | { readonly kind: "members"; readonly servers: readonly string[] }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }

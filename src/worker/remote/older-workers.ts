@@ -11,11 +11,9 @@ import type { ResultBatch, StartBatch } from "../types.ts";
 
 /** Carries the highest state version that the worker's build understands. */
 export const STATE_VERSION_HEADER = "pawl-state-version";
-/** A member of 0.7.0 gives steps only to a worker that sets this to "1". */
-export const STEPS_HEADER = "pawl-steps";
-/** Carries the worker's `pool` and `withdrawn` job types as JSON. A worker of 0.7.0 with a pool needs it in the response too. */
+/** Carries the worker's `pool` and `withdrawn` job types as JSON. */
 export const OFFER_HEADER = "pawl-offer";
-/** Carries the user that the worker runs commands as, percent-encoded. A member of 0.7.0 would refuse it in the offer. */
+/** Carries the user that the worker runs commands as, percent-encoded. */
 export const SHELL_USER_HEADER = "pawl-shell-user";
 
 /** Something that an attempt can need, and that only a worker of the newest state version has. */

@@ -37,14 +37,3 @@ export type RequestFrame = { [Kind in RequestKind]: { readonly kind: Kind; reado
 export type ReplyFrame = {
   [Kind in RequestKind]: { readonly kind: Reply<Kind>["kind"]; readonly id: number } & ReplyFields<Kind>;
 }[RequestKind];
-
-/** A worker of 0.7.0 sends a request only if its member's welcome has the flag for it. Older members lack `takesTargets`. */
-export const welcomeFlags = {
-  investigates: true,
-  takesProgress: true,
-  takesSteps: true,
-  takesPods: true,
-  takesCurrentStep: true,
-  takesTargets: true,
-} as const;
-export type WelcomeFlags = Partial<typeof welcomeFlags>;

@@ -29,8 +29,6 @@ function byCode(codes: Readonly<Record<string, number>>): [number, string][] {
 
 const START_FRAME_BYTES = 262_144;
 const IS_ADOPTION = 4;
-/** These bits tell a worker of 0.7.0 that it may hand attempts back, store steps, outlast a timeout and run workflows. */
-const USUAL_FLAGS = 1 | 2 | 8 | 16;
 
 export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
   const out = new ByteWriter(64);
@@ -169,7 +167,7 @@ function decodeResults(items: Uint8Array): ResultBatch {
 function startFrames(batch: StartBatch): Uint8Array[] {
   const frames: Uint8Array[] = [];
   const out = new ByteWriter(4096);
-  const flags = USUAL_FLAGS | (batch.isAdoption ? IS_ADOPTION : 0);
+  const flags = batch.isAdoption ? IS_ADOPTION : 0;
   const begin = (): void => {
     out.u8(kinds.start);
     out.f64(batch.notAfterMs);

@@ -274,10 +274,10 @@ class Caller:
             home.close()
         failure = failure_of(response.status, body, is_change, response.headers)
         if may_be_too_new(failure) and call.path != CHECK_PATH:
-            raise self.refusal_if_old(home) or failure
+            raise self._refusal_if_old(home) or failure
         raise failure
 
-    def refusal_if_old(self, home: Connections) -> Rejected | None:
+    def _refusal_if_old(self, home: Connections) -> Rejected | None:
         """Ordinary responses name no version, so this asks for it. Once a server has turned out to be new enough, it asks no more."""
         if self._is_new_enough:
             return None

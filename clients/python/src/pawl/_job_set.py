@@ -163,21 +163,19 @@ class JobSet(Generic[P]):
     def redrive(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET,
         steps: Literal["resume", "fresh"] | None = None, id: str = UNSET, force: bool = False, retry: Sequence[str] | None = None,
-        dry_run: bool = False, large_values: bool = False,
+        dry_run: bool = False,
     ) -> JobSetChange:
         """Continues dead letters, with their keys, steps and checkpoints. With `steps="fresh"`, they start over.
 
         `force` includes jobs whose work may have been undone. With `id`, `retry` resumes and runs these failed steps or children again.
-        `large_values` does nothing, unless the cluster holds its state version at 7.
         """
         select = _filter(status, ("failed",), labels, error, id)
         if id is not UNSET:
-            choice = _without_none({"steps": steps, "force": force or None, "retry": retry, "large_values": large_values or None})
+            choice = _without_none({"steps": steps, "force": force or None, "retry": retry})
             return self._decide(select, dry_run, lambda: self._pawl.client.dead_letters.redrive(id, **choice))
         if retry is not None:
             raise invalid("retry", "needs the id of one job")
-        flags = {"force": force or None, "large_values": large_values or None}
-        return self._operate("redrive", {**select, "status": None}, dry_run, steps=steps, **flags)
+        return self._operate("redrive", {**select, "status": None}, dry_run, steps=steps, force=force or None)
 
     def wake(
         self, *, status: Literal["retrying", "sleeping", "scheduled"] = "retrying", labels: Mapping[str, str] = UNSET, dry_run: bool = False
@@ -199,7 +197,7 @@ class JobSet(Generic[P]):
             select["recurring"] = False
         if running:
             select["deleted"] = True
-        return self._operate("cancel", {**select, "alerts": False}, dry_run, running="cancel" if running else "leave", final=final or None)
+        return self._operate("cancel", select, dry_run, running="cancel" if running else "leave", final=final or None)
 
     def set_aside(
         self, *, status: Literal["failed"] = "failed", labels: Mapping[str, str] = UNSET, error: str = UNSET, reason: str | None = None,

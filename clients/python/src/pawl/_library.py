@@ -269,18 +269,14 @@ class Pawl:
 
     @overload
     def signal(
-        self, job: JobDefinition[P, Any], key: Key, topic: str, /, value: object = ..., *, id: Key | None = None, start: P = ...,
-        large_values: bool = False,
+        self, job: JobDefinition[P, Any], key: Key, topic: str, /, value: object = ..., *, id: Key | None = None, start: P = ...
     ) -> str: ...
     @overload
-    def signal(
-        self, job: str | JobHandle[Any], topic: str, /, value: object = ..., *, id: Key | None = None, large_values: bool = False
-    ) -> str: ...
+    def signal(self, job: str | JobHandle[Any], topic: str, /, value: object = ..., *, id: Key | None = None) -> str: ...
     def signal(self, job: Any, /, *rest: Any, **options: Any) -> str:
         """Signals a one-off job, by its key or its id, and returns that id. The signal is kept until a `wait_for` reads it.
 
         The run ignores a later signal with the same `id`. If there is no such job, `start` is the payload to create it with.
-        `large_values` does nothing, unless the cluster holds its state version at 7.
         """
         job_id, signal = self._signal(job, rest, options)
         self._lanes.run(job_id, partial(self._changes.signal, job_id, signal))
@@ -387,11 +383,8 @@ class Pawl:
         return self.id_of(job, key) if key is not None or isinstance(job, JobDefinition) else _reference(job, None)[0]
 
     def _signal(self, job: Any, rest: Sequence[Any], options: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
-        def by_key(
-            key: Key, topic: str, /, value: object = UNSET, *, id: Key | None = None, start: object = UNSET, large_values: bool = False,
-        ) -> Any:
-            is_large = large_values or job._fields.get("large_values", False)
-            created = {} if start is UNSET else {"start": self._build(job, start, {"key": key, "large_values": is_large or None})}
+        def by_key(key: Key, topic: str, /, value: object = UNSET, *, id: Key | None = None, start: object = UNSET) -> Any:
+            created = {} if start is UNSET else {"start": self._build(job, start, {"key": key})}
             return self.id_of(job, key), {**_signal_fields(topic, value, id=id), **created}
 
         if isinstance(job, JobDefinition):
@@ -554,7 +547,7 @@ def _has_key(job: Mapping[str, Any]) -> bool:
     return ":" in job["job_id"]
 
 
-def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None, large_values: bool = False) -> dict[str, Any]:
+def _signal_fields(topic: str, /, value: object = UNSET, *, id: Key | None = None) -> dict[str, Any]:
     if not isinstance(topic, str) or not topic:
         raise invalid("topic", f"must be text that isn't empty; got {topic!r}")
     try:

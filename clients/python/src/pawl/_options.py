@@ -18,7 +18,7 @@ from ._job import Duration, delayed, duration, instant, to_timedelta
 
 SETTINGS = (
     "retry", "timeout", "heartbeat_timeout", "priority", "queue", "concurrency_key", "max_concurrent", "delivery", "overlap", "misfire",
-    "tags", "labels", "description", "owner", "rate", "burst", "keep", "large_values", "expires",
+    "tags", "labels", "description", "owner", "rate", "burst", "keep", "expires",
 )
 RECURRING = ("cron", "every", "rrule", "when", "any_of")
 _TIMES = ("in_", "at", *RECURRING)
@@ -97,11 +97,7 @@ def queue_in(namespace: Callable[[], str], name: Any) -> Any:
 
 
 def merge(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:
-    merged = {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels", "keep") if name in own}}
-    # False is the default, which a stored job leaves out.
-    if merged.get("large_values") is False:
-        del merged["large_values"]
-    return merged
+    return {**defaults, **own, **{name: {**defaults.get(name, {}), **own[name]} for name in ("retry", "labels", "keep") if name in own}}
 
 
 def default_cap_seconds(retry: Mapping[str, Any]) -> float | None:

@@ -432,14 +432,13 @@ class ExecutionsRoutes:
         return self._caller.json(call)
 
     def redrive(self, execution_id: str, *, steps: Optional[Literal["resume", "fresh"]] = None, retry: Optional[builtins.list[str]] = None,
-            force: Optional[bool] = None, large_values: Optional[bool] = None,
-            idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
+            force: Optional[bool] = None, idempotency_key: Optional[str] = None) -> types.ExecutionsRedriveResponse:
         """POST /api/v1/executions/{execution_id}/redrive
 
         Redrives a failed execution, if it is its job's latest
         """
         call = Call("POST", f"/api/v1/executions/{segment(execution_id)}/redrive", body=fields_body({}, {"steps": steps, "retry": retry,
-                "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
+                "force": force}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
 
@@ -535,7 +534,7 @@ class DeadLettersRoutes:
             child: Optional[bool] = None, error: Optional[str] = None, error_like: Optional[str] = None,
             error_pattern: Optional[str] = None, prefix: Optional[str] = None, sort: Optional[Literal["time", "-time"]] = None,
             preview: Optional[Literal["by_id", "in_bulk"]] = None, preview_steps: Optional[Literal["resume", "fresh"]] = None,
-            preview_retry: Optional[str] = None, preview_force: Optional[bool] = None, preview_large_values: Optional[bool] = None,
+            preview_retry: Optional[str] = None, preview_force: Optional[bool] = None,
             cache_control: Optional[str] = None) -> Iterator[types.DeadLetter]:
         """GET /api/v1/dead-letters
 
@@ -545,8 +544,8 @@ class DeadLettersRoutes:
         call = Call("GET", "/api/v1/dead-letters", query={"consistency": consistency, "limit": limit, "namespace": namespace,
                 "label": label, "labels": labels, "search": search, "match": match, "job_type": job_type, "queue": queue, "paused": paused,
                 "child": child, "error": error, "error_like": error_like, "error_pattern": error_pattern, "prefix": prefix, "sort": sort,
-                "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force,
-                "preview_large_values": preview_large_values}, headers={"Cache-Control": cache_control})
+                "preview": preview, "preview_steps": preview_steps, "preview_retry": preview_retry, "preview_force": preview_force},
+                headers={"Cache-Control": cache_control})
         return self._caller.pages(call)
 
     def errors(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None, namespace: Optional[str] = None,
@@ -566,25 +565,25 @@ class DeadLettersRoutes:
         return self._caller.json(call)
 
     def redrive_many(self, *, jobs: builtins.list[types.DeadLettersRedriveManyJobsItem], steps: Optional[Literal["resume", "fresh"]] = None,
-            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None, large_values: Optional[bool] = None,
+            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveManyResponse:
         """POST /api/v1/dead-letters/redrive
 
         Redrives many dead letters, each at most once, and lists those that were refused. Those with an execution id count as bulk
         """
         call = Call("POST", "/api/v1/dead-letters/redrive", body=fields_body({"jobs": jobs}, {"steps": steps, "retry": retry,
-                "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
+                "force": force}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def redrive(self, job_id: str, *, execution_id: Optional[str] = None, steps: Optional[Literal["resume", "fresh"]] = None,
-            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None, large_values: Optional[bool] = None,
+            retry: Optional[builtins.list[str]] = None, force: Optional[bool] = None,
             idempotency_key: Optional[str] = None) -> types.DeadLettersRedriveResponse:
         """POST /api/v1/dead-letters/{job_id}/redrive
 
         Redrives a job whose last execution failed. With an execution id, only if that is still the last one
         """
         call = Call("POST", f"/api/v1/dead-letters/{segment(job_id)}/redrive", body=fields_body({}, {"execution_id": execution_id,
-                "steps": steps, "retry": retry, "force": force, "large_values": large_values}), key=key_or_new(idempotency_key))
+                "steps": steps, "retry": retry, "force": force}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def put_aside(self, job_id: str, *, reason: Optional[str] = None, execution_id: Optional[str] = None,
@@ -962,15 +961,14 @@ class OperationsRoutes:
             select: types.OperationsStartSelect, all: Optional[bool] = None, rate: Optional[int] = None, dry_run: Optional[bool] = None,
             running: Optional[Literal["leave", "cancel"]] = None, dependants: Optional[Literal["cancel"]] = None,
             final: Optional[bool] = None, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
-            large_values: Optional[bool] = None, reason: Optional[str] = None,
-            idempotency_key: Optional[str] = None) -> types.OperationsStartResponse:
+            reason: Optional[str] = None, idempotency_key: Optional[str] = None) -> types.OperationsStartResponse:
         """POST /api/v1/operations
 
         Starts an operation that pauses, resumes, cancels, triggers, wakes, redrives or sets aside the selected jobs
         """
         call = Call("POST", "/api/v1/operations", body=fields_body({"action": action, "select": select}, {"all": all, "rate": rate,
                 "dry_run": dry_run, "running": running, "dependants": dependants, "final": final, "steps": steps, "force": force,
-                "large_values": large_values, "reason": reason}), key=key_or_new(idempotency_key))
+                "reason": reason}), key=key_or_new(idempotency_key))
         return self._caller.json(call)
 
     def list(self, *, consistency: Optional[Literal["linearizable", "stale"]] = None,
@@ -1000,14 +998,14 @@ class OperationsRoutes:
 
     def preview(self, *, action: Literal["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"],
             select: types.OperationsPreviewSelect, steps: Optional[Literal["resume", "fresh"]] = None, force: Optional[bool] = None,
-            large_values: Optional[bool] = None, dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
+            dependants: Optional[Literal["cancel"]] = None, final: Optional[bool] = None,
             cursor: Optional[str] = None) -> types.OperationsPreviewResponse:
         """POST /api/v1/operations/preview
 
         Counts the jobs that an operation would change, and names some of them. `sample` and `cancel_effects` cover only this part
         """
         call = Call("POST", "/api/v1/operations/preview", body=fields_body({"action": action, "select": select}, {"steps": steps,
-                "force": force, "large_values": large_values, "dependants": dependants, "final": final, "cursor": cursor}))
+                "force": force, "dependants": dependants, "final": final, "cursor": cursor}))
         return self._caller.json(call)
 
 

@@ -42,7 +42,6 @@ class Session:
         self._polled_leaving: bool | None = None
         self._hang_ups = 0
         self._is_reachable: bool | None = None
-        self._refusal: PawlError | None = None
         self._over = threading.Event()
 
     def run(self, grace: float) -> None:
@@ -52,8 +51,6 @@ class Session:
             while self._tick() != "stop":
                 pass
             self._leave(grace)
-            if self._refusal is not None:
-                raise self._refusal
         except BaseException:
             self._ledger.leave()
             self._ledger.interrupt()
@@ -157,7 +154,7 @@ class Session:
             most = min(REPORTS_MAX, most * 2)
 
     def _fields(self) -> dict[str, Any]:
-        features = {"features": ["steps", "large_values", "move", "late_results"]}
+        features = {"features": ["steps", "move", "late_results"]}
         if self._ledger.compares_settings:
             features["features"].append("chosen_settings")
         if light_types := self._ledger.light_types:
@@ -192,19 +189,10 @@ class Session:
                     self._is_reachable = False
                     self._over.wait(min(RETRY_MAX_SECONDS, backoff(failures - len(caller.servers))))
                 continue
-            if not self._is_reachable and not self._leaves_old(caller, turn, answer):
+            if not self._is_reachable:
                 log.info("connected to %s for %s", caller.servers[caller.turn].server.url, ", ".join(self._description["types"]))
             self._is_reachable = True
             if failures > 0:
                 self._ledger.repeat_progress()
             return answer
         return None
-
-    def _leaves_old(self, caller: Caller, turn: int, answer: Any) -> bool:
-        """An old member, which doesn't list `move`, may lack hooks or workflows. The worker drains, so that it loses no attempt."""
-        is_suspect = "features" in answer and "move" not in answer["features"]
-        if is_suspect and (refusal := caller.refusal_if_old(caller.servers[turn])) is not None:
-            self._refusal = refusal
-            self._ledger.leave()
-            self._mailbox.put("stop")
-        return self._refusal is not None

@@ -321,7 +321,6 @@ class _NewJobOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
-    large_values: bool
     wait_for_target: str
     expires: str
     owner: str
@@ -332,7 +331,6 @@ class _NewJobOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     keep: NewJobKeep
-    lost_if_evicted: Literal[True]
 
 
 class NewJob(_NewJobRequired, _NewJobOptional):
@@ -467,7 +465,6 @@ class JobChange(TypedDict, total=False):
     rate: Optional[str]
     burst: Optional[int]
     give_up_on_timeout: Optional[bool]
-    large_values: Optional[bool]
     wait_for_target: Optional[str]
     expires: Optional[str]
     owner: Optional[str]
@@ -476,7 +473,6 @@ class JobChange(TypedDict, total=False):
     status_codes: Optional[str]
     keep_output: Optional[str]
     keep: Optional[JobChangeKeep]
-    lost_if_evicted: Literal[True, None]
     labels: Optional[dict[str, str]]
     inputs: Optional[dict[str, str]]
 
@@ -733,7 +729,6 @@ class _JobOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
-    large_values: bool
     wait_for_target: str
     expires: str
     owner: str
@@ -744,7 +739,6 @@ class _JobOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     keep: JobKeep
-    lost_if_evicted: bool
     managed_by: str
     counted_as: Literal["running", "retrying", "sleeping", "waiting", "scheduled", "paused"]
     kept_until: str
@@ -1009,7 +1003,6 @@ class _JobSummaryOptional(TypedDict, total=False):
     rate: str
     burst: int
     give_up_on_timeout: bool
-    large_values: bool
     wait_for_target: str
     expires: str
     owner: str
@@ -1020,7 +1013,6 @@ class _JobSummaryOptional(TypedDict, total=False):
     inputs: dict[str, str]
     traceparent: str
     keep: JobSummaryKeep
-    lost_if_evicted: bool
     managed_by: str
     counted_as: Literal["running", "retrying", "sleeping", "waiting", "scheduled", "paused"]
     kept_until: str
@@ -1927,7 +1919,6 @@ class _TakeRequestOptional(TypedDict, total=False):
     running: list[TakeRequestRunningItem]
     features: list[str]
     steps: list[TakeRequestStepsItem]
-    overrun_types: list[str]
     light_types: list[str]
     wait: str
     keep_open: bool
@@ -2115,7 +2106,6 @@ class _TakenAttemptOptional(TypedDict, total=False):
     steps: list[TakenAttemptStepsItem]
     workflow: TakenAttemptWorkflow
     promoted: TakenAttemptPromoted
-    large_values: bool
     chosen_settings: list[str]
     step_key: str
     ask_first: bool
@@ -2939,7 +2929,6 @@ class ApplyGetResponse(TypedDict):
     name: str
     version: int
     state_version: int
-    features: list[Literal["atomic_replace", "commit_details"]]
     last_apply: Optional[ApplyGetResponseLastApply]
     items: list[ApplyGetResponseItemsItem]
     cursor: Optional[str]
@@ -3670,7 +3659,6 @@ class OperationsStartSelect(TypedDict, total=False):
     queue: str
     job_type: str
     paused: bool
-    alerts: Literal[False]
     recurring: bool
     deleted: bool
 
@@ -3948,7 +3936,6 @@ class OperationsPreviewSelect(TypedDict, total=False):
     queue: str
     job_type: str
     paused: bool
-    alerts: Literal[False]
     recurring: bool
     deleted: bool
 

@@ -1,15 +1,15 @@
 // Gives a job's unfinished runs the `large_values` that the job has got. It is the one change that reaches their pinned definitions (H12),
 // because a run that has outgrown its limits can't go on without it. Only state version 7 needs this.
 
-import { utf8Text } from "../../base/bytes.ts";
-import { supports } from "../../base/state-versions.ts";
-import type { ClassSpec } from "../../definition/spec.ts";
-import { payloadJsonIn, specBytes } from "../../definition/stored.ts";
-import { settingsOf, type Definition } from "../definition.ts";
-import type { State } from "../state.ts";
-import { addDefinition, dropDefinition, findDefinition } from "../tables/definitionrows.ts";
-import type { NodeRow } from "../tables/nodes.ts";
-import { acceptsJob, lacksLargeValues, matchesTags, mayRun } from "./admission.ts";
+import { utf8Text } from "../base/bytes.ts";
+import { supports } from "../base/state-versions.ts";
+import type { ClassSpec } from "../definition/spec.ts";
+import { payloadJsonIn, specBytes } from "../definition/stored.ts";
+import { settingsOf, type Definition } from "../jobs/definition.ts";
+import type { State } from "../jobs/state.ts";
+import { addDefinition, dropDefinition, findDefinition } from "../jobs/tables/definitionrows.ts";
+import type { NodeRow } from "../jobs/tables/nodes.ts";
+import { acceptsJob, lacksLargeValues, matchesTags, mayRun } from "../jobs/apply/admission.ts";
 
 export function specWithLargeValues(definition: Definition): Uint8Array {
   const spec = settingsOf(definition);
