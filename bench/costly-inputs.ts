@@ -16,6 +16,7 @@ const compact = (ms: number): string => new Date(ms).toISOString().replaceAll(/[
 const tomorrow = (): object => ({ at: new Date(Date.now() + DAY_MS).toISOString() });
 const noop = (id: string, schedule: object, more: object = {}): object => ({ job_id: id, job_type: "noop", schedule, ...more });
 const SET = "/jobs/batch?if_exists=replace";
+const READS = ["/cluster/health", "/../../metrics", "/cluster", "/queues?limit=1000", "/namespaces", "/job-types", "/workers/demand"];
 /** Long enough for jobs that are due in two seconds to be planned. */
 const DUE_WAIT_MS = 3_500;
 
@@ -161,6 +162,14 @@ export const costlyInputs: Readonly<Record<string, CostlyInput>> = {
     accepted += await forEach("POST", "/wake");
     accepted += await send("POST", "/workers/large/take", { instance: "one-and-only", types: ["large"], slots: size });
     return accepted + (await forEach("DELETE", ""));
+  },
+  "a waiting job in each of many queues: health, metrics, statistics and lists": async (send, size) => {
+    const job = (at: number): object =>
+      noop(`waits-${at}`, { at: new Date().toISOString() }, { job_type: "unserved", queue: `waits-${at}` });
+    let accepted = await send("POST", "/jobs/batch?if_exists=keep&declare_type=true", many(1_000 * size, job));
+    await wait(DUE_WAIT_MS);
+    for (const path of READS) accepted += await send("GET", path);
+    return accepted;
   },
   "jobs with all their labels, each in a queue of its own": (send, size) => {
     const labels = (at: number): object => Object.fromEntries(many(32, (place) => [`label-${place}`, `${at}-${"x".repeat(50)}`]));

@@ -14,7 +14,7 @@ import { ascending, Shortlist } from "./answers/search/shortlist.ts";
 import type { Caller } from "./answers/slices.ts";
 
 type Core = StatsSource & { readonly queries: Queries };
-type Leader = Pick<LeaderWaits, "now" | "forTeams">;
+type Leader = Pick<LeaderWaits, "now">;
 type QueryOf<Kind> = Extract<Query, { readonly kind: Kind }>;
 
 const NO_WAITS: Waits = {
@@ -28,7 +28,7 @@ export async function figuresFor(query: QueryOf<"cluster">, core: Core, leader: 
   if (query.withHeldBack !== true) return stats;
   const { namespaces: names } = within(core.replica.state, query);
   const deadChildren = stats.deadLetters && (await core.queries.followUps.childLettersIn(names));
-  const all = stats.dueWaiting + stats.queued + stats.retrying === 0 ? NO_WAITS : await leader.forTeams();
+  const all = stats.dueWaiting + stats.queued + stats.retrying === 0 ? NO_WAITS : await leader.now();
   const waits = names === undefined ? all : waitsInNamespaces(all, names);
   return {
     ...stats,
@@ -51,7 +51,7 @@ async function baseStats(query: QueryOf<"cluster">, core: Core, leader: Leader):
   const { namespaces: names } = within(state, query);
   if (names === undefined) return liveStatsOf(core);
   const { jobs, running, queued, retrying, sleeping, failing } = await spaceCounts.of(names);
-  const due = dueIn(waitsInNamespaces(await leader.forTeams(), names)) ?? 0;
+  const due = dueIn(waitsInNamespaces(await leader.now(), names)) ?? 0;
   const deadLetters = await followUps.lettersIn(names);
   const spaces = names.flatMap((name) => state.groups.spaces.get(name) ?? []);
   return {
@@ -92,7 +92,7 @@ export async function answerFor(
   }
   if (response.kind !== "nodes") return response;
   const hasWorkers = state.nodes.rows.some(({ session, worker }) => session !== 0 && worker !== undefined);
-  const { leaving = [], silent = [] } = (hasWorkers ? await leader.forTeams() : undefined) ?? {};
+  const { leaving = [], silent = [] } = (hasWorkers ? await leader.now() : undefined) ?? {};
   // Hide removed members. The state keeps their rows only because the history refers to them.
   const present = response.nodes.filter(({ nodeId, kind }) => kind === "worker" || isMember(nodeId));
   const nodes = present.map((node): NodeView => {
@@ -109,7 +109,7 @@ export async function answerFor(
 /** Adds a blocker if all the awaited nodes are silent. If the leader doesn't say which are, this node goes by its own links. */
 async function withUnreachable(job: JobView, awaited: string[], leader: Leader, isUnlinked: (id: string) => boolean): Promise<JobView> {
   if (awaited.length === 0 || job.waitingFor !== undefined) return job;
-  const { leaving = [], silent = [...leaving, ...awaited.filter(isUnlinked)], unfit = [] } = (await leader.forTeams()) ?? {};
+  const { leaving = [], silent = [...leaving, ...awaited.filter(isUnlinked)], unfit = [] } = (await leader.now()) ?? {};
   // An every-node job isn't blocked while it has runs ahead on other nodes.
   const hasOthers = job.copies !== undefined && job.spec.schedule.kind !== "at" && job.copies.total > awaited.length;
   if (hasOthers || !awaited.every((id) => silent.includes(id))) return withAvoided(job, awaited, unfit);
@@ -140,6 +140,6 @@ export async function queuesFor(query: QueryOf<"queues">, core: Core, leader: Le
   const running = names && (await spaceCounts.of(names)).queues;
   const first = new Shortlist<string>(query.limit + 1, ascending);
   await slices.begin(Number.POSITIVE_INFINITY).each(queueNames(state, query, running, names, used), (name) => name && first.add(name));
-  const waits = names === undefined ? await leader.now() : waitsInNamespaces(await leader.forTeams(), names);
-  return queuesIn(state, waits, query, first.items, running, names);
+  const waits = await leader.now(first.items);
+  return queuesIn(state, names === undefined ? waits : waitsInNamespaces(waits, names), query, first.items, running, names);
 }

@@ -255,6 +255,8 @@ export type QueueWaits = { readonly count: number; readonly oldestDueAtMs: numbe
 export type Waits = {
   readonly queues: Readonly<Record<string, QueueWaits>>;
   readonly reasons: WaitsByReason;
+  /** Set if so many kinds of run wait that some stand for others. Only the totals are exact then, and not each queue's count. */
+  readonly isSampled?: true;
   /** The same queues by namespace. */
   readonly spaces?: Readonly<Record<string, Readonly<Record<string, QueueWaits>>>> | undefined;
   /** What those that wait for a slot or a node ask of it, and how long runs took that asked for the same. */

@@ -38,6 +38,11 @@ export const answerLimits = {
   readSliceMs: 1.5,
   /** Once a thread's turn has lasted this long, callers' work waits for the next. */
   callersTurnMs: 8,
+  /** How many pages of jobs are read for one caller at a time. Each can have megabytes. */
+  callersPagesMax: 8,
+  /** With more lines than this, waiting runs are counted from a sample. It has each group's first lines (planner/lines/line-sample.ts). */
+  countedLinesMax: 4_096,
+  countedLinesOfGroup: 64,
   /** A body up to this size is parsed without waiting for a turn. */
   cheapBodyMaxBytes: 4_096,
   readSpendMs: 20,

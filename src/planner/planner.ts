@@ -6,7 +6,7 @@
 //      again for the entry that holds the result of what had it, and for those behind: apply comes to the result first.
 // (P3) All memory here is the leader's: made at election, dropped at step-down.
 // (P4) Who is next is told by lines and shares (lines.ts, shares.ts). What was proposed to be queued, since no slot at all was free, stands
-//      nowhere until it is applied: no due time of its queue and priority that is behind it starts before.
+//      nowhere until it is applied: no due time of its queue, at its priority or a lower one, starts before.
 // (P5) What many wait for in vain is asked for once in a plan, however many they are: none starves behind them (gates.ts).
 // (P6) Whether a due time was missed is judged by the moment from which on somebody has looked after due times without a break: what waited
 //      since then waited for a slot or its turn, which is no misfire (H9), and may wait in the wheel for as long as it takes. To queue it
@@ -42,7 +42,7 @@ import { Reserved } from "./placement/reserved.ts";
 import { releasedBy } from "./unblocked.ts";
 import type { ScheduleBook } from "./schedulebook.ts";
 import { earliestTurnsIn } from "./lines/turns.ts";
-import { waitsIn, type OnNoNode, type OnSlotWait } from "./lines/waits.ts";
+import { waitsIn, type WaitsQuery } from "./lines/waits.ts";
 import { SkipAwareWriter } from "./schedules/skips.ts";
 import { takeSlot } from "./placement/spare-slots.ts";
 import { Suspects } from "./placement/suspects.ts";
@@ -202,8 +202,8 @@ export class Planner {
     else this.writer.expire(slot, live.sequence[slot] as number, live.attempt[slot] as number);
   };
 
-  waits(nowMs: number, onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
-    return waitsIn(this.state, this.lines, nowMs, onNoNode, onSlotWait);
+  waits(nowMs: number, query: WaitsQuery = {}): Waits {
+    return waitsIn(this.state, this.lines, nowMs, query);
   }
 
   /** Whether a budget ended the last plan, so that the next may find more to do at once. */
@@ -397,11 +397,10 @@ export class Planner {
     if (used > 0) {
       if (isOrdered && this.taken.length === taken) this.order.proposed(item);
       lines.shift(line);
-      // What no node can run is queued to be seen, which must not cost the others of its queue their turns.
+      // A run is queued to be seen. It uses up a turn only when it starts, or a queue with old runs would get half its share.
       const isQueued = this.taken.length === taken && this.dueJobs.isToQueue(line, limits.queueAfterMs);
-      const isHopeless = isQueued && this.pools.suited(line.needs).length === 0;
       const tookSpareSlot = this.taken.length > taken && this.pools.free === free;
-      if (!isHopeless && !tookSpareSlot) lines.shares.started(from, this.sinceMs);
+      if (!isQueued && !tookSpareSlot) lines.shares.started(from, this.sinceMs);
     } else if (lines.head(line) === item) {
       const { busyTarget } = this.targets;
       if (busyTarget !== undefined) return this.waitForAnswers(line, item, busyTarget);

@@ -407,7 +407,7 @@ function unsupported(what: string): PawlError {
 }
 
 export function simulatedBackend({ cluster, executors, workerTypes, vault, isOver }: SimulatedBackendParts): Backend {
-  const leader = { now: async () => cluster.waits(), forTeams: async () => cluster.waits() };
+  const leader = { now: async () => cluster.waits() };
   const refuse = async (): Promise<never> => {
     throw unsupported("membership changes or backups");
   };

@@ -50,7 +50,7 @@ class Cluster extends Machine {
     const now = async (): Promise<Waits> => this.heard as Waits;
     const core = { replica: { state: this.state }, wheel: this.wheel, queries: queriesOf(this) };
     const versionOf = (id: string): string | undefined => (this.unlinked.includes(id) ? undefined : "1");
-    const answer = await answerFor({ kind: "job", jobId, overdueBeforeMs: this.clockMs }, core, { now, forTeams: now }, versionOf);
+    const answer = await answerFor({ kind: "job", jobId, overdueBeforeMs: this.clockMs }, core, { now }, versionOf);
     assert.ok(answer.kind === "job" && answer.job !== undefined);
     const past = fullHistory(answer.job);
     const facts: Facts = { job: answer.job, past, nowMs: this.clockMs, clock: new TimeFormatter("UTC", NOON), runs: [] };

@@ -37,7 +37,7 @@ class Cluster {
       const waits = this.leader.planner?.waits(this.machine.clockMs);
       return waits && { ...waits, leaving: this.leaving };
     };
-    return (await answerFor(query as never, this.core, { now, forTeams: now }, () => "1.0.0")) as View;
+    return (await answerFor(query as never, this.core, { now }, () => "1.0.0")) as View;
   }
 
   async demand(tags: readonly string[] = [], types?: readonly string[]): Promise<DemandView> {

@@ -33,6 +33,18 @@ test("a follower asks the leader once for all concurrent callers", async () => {
   assert.equal(requests.length, 2);
 });
 
+test("if the leader's counts come from a sample, a follower asks again for the queues that it needs", async () => {
+  const system = new TestSystem();
+  const own = (queues?: readonly string[]): Waits => (queues?.join() === "etl" ? known : { queues: {}, reasons, isSampled: true });
+  const deliver = (to: string, message: readonly unknown[]): boolean => {
+    queueMicrotask(() => (to === "leader" ? leader.take("follower", message) : follower.take("leader", message)));
+    return true;
+  };
+  const leader: LeaderWaits = new LeaderWaits({ system, leader: () => "leader", own, send: deliver });
+  const follower: LeaderWaits = new LeaderWaits({ system, leader: () => "leader", own: () => undefined, send: deliver });
+  assert.deepEqual(await Promise.all([follower.now(["etl"]), leader.now(["etl"]), follower.now()]), [known, known, own()]);
+});
+
 test("a silent or deposed leader leaves the counts unknown, and unrelated messages are ignored", async () => {
   const system = new TestSystem();
   const sent: SentMessage[] = [];

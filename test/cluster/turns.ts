@@ -133,7 +133,7 @@ export class Turns {
         queries.answer({ ...query, reader }),
       );
     }
-    const [core, leader] = [{ replica: { state }, queries } as never, { now: async () => undefined, forTeams: async () => undefined }];
+    const [core, leader] = [{ replica: { state }, queries } as never, { now: async () => undefined }];
     for (const each of [0, reader])
       await this.answer("queues", () => queuesFor({ kind: "queues", limit: limits.pageMax, reader: each }, core, leader));
     await this.answer("held back", () => queries.heldBack.of(undefined, undefined));

@@ -103,10 +103,11 @@ const queriesAt = (machine: Machine) =>
 
 async function liveOf({ machine, leader }: Play, { down, visible, hasBadClocks }: View, more: Partial<HealthFacts> = {}): Promise<Live> {
   const { state, wheel, clockMs: nowMs } = machine;
-  const waits = (onNoNode?: (job: number) => void): Waits => leader.planner?.waits(nowMs, onNoNode) ?? assert.fail("no leader");
+  const waits = (onNoNode?: (job: number) => void): Waits =>
+    leader.planner?.waits(nowMs, onNoNode && { onNoNode }) ?? assert.fail("no leader");
   const core = { replica: { state }, wheel, queries: queriesAt(machine) };
   const ask = async (): Promise<Waits> => waits();
-  const figures = await figuresFor({ kind: "cluster", namespaces: visible, withHeldBack: true }, core, { now: ask, forTeams: ask });
+  const figures = await figuresFor({ kind: "cluster", namespaces: visible, withHeldBack: true }, core, { now: ask });
   const members = MEMBERS.map((id) => {
     return { id, role: "voter", version: "1", healthy: !down.includes(id), state: down.includes(id) ? "unreachable" : "up" } as const;
   });

@@ -25,6 +25,9 @@ export const bounds: readonly Bound[] = [
   bound("members", "nodesMax", { text: "more are refused" }),
   bound("connected workers, counting members, which always fit", "nodeNamesMax", "capacity"),
   bound("queues and namespaces with an operator's settings; pauses and drains always fit", "settingsMax", "capacity"),
+  bound("kinds of waiting runs that are counted one by one, such as those of different queues", "countedLinesMax", {
+    text: "totals and listed queues stay exact, and the reasons in health and statistics are estimated",
+  }),
   bound("queues that a namespace has limited, and as many that it has paused", "ownQueuesMax", "capacity"),
   bound("job types that members and other workers offer", "jobTypesMax", { text: "unused ones are forgotten; then new ones are unknown" }),
   bound("dependencies between jobs", "dependenciesMax", "capacity"),

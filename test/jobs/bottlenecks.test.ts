@@ -12,7 +12,7 @@ import { key, Shop } from "../planner/shop.ts";
 
 function heldIn({ machine, leader }: Shop, isInPeak = false): HeldRuns {
   const slotWaits: SlotWait[] = [];
-  const waits = leader.planner?.waits(machine.clockMs, undefined, (wait) => slotWaits.push(wait)) ?? assert.fail();
+  const waits = leader.planner?.waits(machine.clockMs, { onSlotWait: (wait) => slotWaits.push(wait) }) ?? assert.fail();
   return heldRuns(machine.state, { nowMs: machine.clockMs, waits, slotWaits, isInPeak });
 }
 

@@ -18,7 +18,7 @@ class Watched extends Shop {
     this.leader.settle();
     const { clockMs: nowMs, state } = this.machine;
     const slotWaits: SlotWait[] = [];
-    this.leader.planner?.waits(nowMs, undefined, (wait) => slotWaits.push(wait));
+    this.leader.planner?.waits(nowMs, { onSlotWait: (wait) => slotWaits.push(wait) });
     const slotHolders = this.watch.look({ nowMs, monotonicMs: nowMs, slotWaits, silent: [] });
     const findings = judgeHealth({ ...stateFacts(state), slotHolders, nowMs, members: [], hasMajority: true });
     return findings.filter(({ code }) => code === "slots_full");

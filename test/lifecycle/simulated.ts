@@ -72,7 +72,7 @@ export class SimulatedJob {
     } as never;
     const waits = async (): Promise<Waits | undefined> => cluster.waits();
     const core = { queries, replica: cluster, wheel };
-    const figures = await figuresFor({ kind: "cluster", withHeldBack: true }, core, { now: waits, forTeams: waits });
+    const figures = await figuresFor({ kind: "cluster", withHeldBack: true }, core, { now: waits });
     return presentLive({ figures, members: [{ healthy: true }], leaderId: "node-1", halt: state.settings.halt }, undefined) as Live;
   }
 

@@ -79,7 +79,7 @@ export const claims: readonly Mutant[] = [
     find: "line.startedAtMs = line.flow.startedAtMs = this.nowMs;",
     put: "",
   }),
-  mutant("H17g", "runs that no node can take use up turns", plays, { file: planner, find: "!isHopeless && ", put: "" }),
+  mutant("H17g", "a run that is queued uses up a turn", plays, { file: planner, find: "!isQueued && ", put: "" }),
   mutant("H17g", "a run keeps its key while an older claim keeps it from the node", plays, {
     file,
     find: "return other === undefined || ",

@@ -327,7 +327,7 @@ test("H58g: the leader forgets the line of a target once no run waits in it", ()
   gateway.after(1);
   gateway.after(targetLimits.unansweredMs);
   let flows: Map<string, unknown> | undefined;
-  gateway.leader.planner?.waits(gateway.machine.clockMs, undefined, ({ group }) => void (flows = (group as Flow).share.flows));
+  gateway.leader.planner?.waits(gateway.machine.clockMs, { onSlotWait: ({ group }) => void (flows = (group as Flow).share.flows) });
   const ofTarget = (): number => [...(flows?.keys() ?? [])].filter((name) => name.includes("hung.test")).length;
   assert.equal(ofTarget(), 1);
   gateway.run(3);
@@ -341,7 +341,7 @@ test("the health check names a target that keeps runs waiting because it doesn't
   const watch = new StuckRunWatch(machine.state);
   const stuck = (): string[] => {
     const slotWaits: SlotWait[] = [];
-    leader.planner?.waits(machine.clockMs, undefined, (wait) => void slotWaits.push(wait));
+    leader.planner?.waits(machine.clockMs, { onSlotWait: (wait) => void slotWaits.push(wait) });
     const found = watch.look({ nowMs: machine.clockMs, monotonicMs: leader.monotonicMs, slotWaits, silent: [] });
     return found.map(({ count, example }) => `${count} ${example?.reason}`);
   };

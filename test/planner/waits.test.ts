@@ -8,6 +8,7 @@ import type { ClassSpec } from "../../src/definition/spec.ts";
 import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { jobWaitsFor } from "../../src/jobs/views/waiting.ts";
 import type { WaitReason } from "../../src/jobs/views.ts";
+import { limits } from "../../src/limits.ts";
 import { HOUR, Machine, NOON, SECOND, at, everySecond, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
 
@@ -119,6 +120,30 @@ test("a run that waits for its job's previous run says so; running and future ru
   assert.equal(jobWaitsFor(machine.state, machine.job("later")), undefined);
   const { reasons, queues } = leader.planner?.waits(machine.clockMs) ?? assert.fail("nobody leads");
   assert.deepEqual([reasons.self, queues], [1, { etl: { count: 1, oldestDueAtMs: NOON + 2 * SECOND, reasons: { self: 1 } } }]);
+});
+
+test("countless waiting queues are counted from a sample, with exact totals, and exactly by name", () => {
+  const machine = new Machine({ jobsMax: 20_000, liveMax: 100 });
+  const leader = new Leader(machine);
+  machine.up("n", { slots: 0 });
+  const add = (jobId: string, namespace: string, queue: string): unknown =>
+    machine.create(jobId, spec(at(NOON + SECOND), { namespace, queue }, { namespace }), NOON + SECOND);
+  const crowd = 3 * limits.countedLinesMax;
+  for (let number = 0; number < crowd; number++) add(`crowd-${number}`, "crowd", `crowd:${number}`);
+  for (let number = 0; number < 500; number++) add(`long-${number}`, "crowd", "crowd:long");
+  for (let number = 0; number < 3; number++) add(`shop-${number}`, "shop", `shop:${number}`);
+  leader.pass(2 * SECOND);
+  for (let plans = 0; plans < 20; plans++) leader.settle();
+  const planner = leader.planner ?? assert.fail("nobody leads");
+  const { queues, spaces = {}, isSampled } = planner.waits(machine.clockMs);
+  const countsIn = (namespace: string): number[] => Object.values(spaces[namespace] ?? {}).map(({ count }) => count);
+  assert.ok(isSampled && Object.keys(queues).length <= limits.countedLinesMax);
+  const total = countsIn("crowd").reduce((sum, count) => sum + count);
+  assert.equal(total, crowd + 500);
+  assert.deepEqual([countsIn("shop"), queues["crowd:long"]?.count], [[1, 1, 1], 500]);
+  const named = planner.waits(machine.clockMs, { queues: ["crowd:9001", "crowd:long", "absent"] });
+  const counts = Object.entries(named.queues).map(([name, { count }]) => `${name} ${count}`);
+  assert.deepEqual(counts.toSorted(), ["crowd:9001 1", "crowd:long 500"]);
 });
 
 test("counts are kept in proportion to their cost, and cheap ones not at all", () => {

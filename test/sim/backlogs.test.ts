@@ -19,7 +19,7 @@ const QUEUES = ["plain", "ranked", "fair"];
 
 /** Plays each seed with some crowds, then removes their obstacles one by one, and expects every job to run. */
 function amongCrowds(crowdsOf: (seed: number) => readonly string[], play: (world: CrowdedLeader) => void, count = SEEDS): void {
-  for (const seed of seeds(count)) {
+  for (const seed of seeds(count, { failed: [14_251_826] })) {
     const names = crowdsOf(seed);
     try {
       const world = new CrowdedLeader(seed);

@@ -61,7 +61,7 @@ export class CrowdedLeader {
     Object.assign(planLimits, { reads: 32, readsBehind: 64, readsPerLine: 4, opens: few(), splits: few() });
     Object.assign(planLimits, { gates, idleWakes, scans: 6 * gates + 2 * idleWakes, fewHeld: 0 });
     Object.assign(limits, { parkedLooksMax: few() / 4, queuedEarlyMax: pick(random, [0, 8, 100]), openKeyLinesMax: few() / 4 });
-    this.machine.entry([{ kind: "raiseVersion", to: pick(random, [7, 8, 8]) }]);
+    this.machine.entry([{ kind: "raiseVersion", to: pick(random, [8, 9, 9]) }]);
     this.leader = this.lead();
   }
 

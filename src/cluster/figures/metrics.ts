@@ -196,7 +196,8 @@ function waits(out: Exposition, { replica: { state, leadership }, health: monito
   const stuck = { handed_back: 0, pod: 0, target: 0 };
   for (const { kind, count } of monitor.waits().stuck ?? []) if (kind !== "stalled") stuck[kind] += count;
   const reasons = Object.entries({ ...known.reasons, ...stuck });
-  const waiting = names.map((name) => [name, Math.round(known.queues[name]?.count ?? 0)] as const);
+  const told = known.isSampled === true ? leadership.waits({ queues: names }) : known;
+  const waiting = names.map((name) => [name, Math.round(told.queues[name]?.count ?? 0)] as const);
   out
     .labelled("pawl_queue_waiting", "gauge", "Due runs waiting in each queue. Reported by the leader.", "queue", waiting)
     .labelled("pawl_waiting", "gauge", "Due runs that are waiting, by reason. Reported by the leader.", "for", reasons);

@@ -159,7 +159,7 @@ export class HealthMonitor {
     if (watch.cached !== undefined && beganMs < watch.cached.untilMs) return watch.cached.facts;
     const slotWaits: SlotWait[] = [];
     let waits: Waits = { queues: {}, reasons: {} };
-    const known = waitFacts(state, (onNoNode) => (waits = leadership.waits(onNoNode, (wait) => slotWaits.push(wait))));
+    const known = waitFacts(state, (onNoNode) => (waits = leadership.waits({ onNoNode, onSlotWait: (wait) => slotWaits.push(wait) })));
     const { silent, fitness } = leadership.desk;
     const sample = { nowMs: replica.clock.read().nowMs, monotonicMs: beganMs, slotWaits, silent, unfit: fitness.unfit };
     const held = heldRuns(state, { nowMs: sample.nowMs, waits, slotWaits, isInPeak: leadership.isInPeak(beganMs) });

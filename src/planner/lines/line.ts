@@ -158,7 +158,9 @@ export class Flow {
 
   /** Whether its due runs must wait for an unapplied entry that queues earlier ones. */
   get isBehindQueueing(): boolean {
-    return !this.isReady && this.kind === turnKind.scheduled && !this.share.isFair && (this.share.queueing[this.priority] as number) > 0;
+    if (this.isReady || this.kind !== turnKind.scheduled || this.share.isFair) return false;
+    for (let priority = 0; priority <= this.priority; priority++) if (this.share.queueing[priority] !== 0) return true;
+    return false;
   }
 
   get laneKind(): number {

@@ -8,10 +8,11 @@ import type { ClassSpec } from "../../definition/spec.ts";
 import type { SlotWait } from "../../jobs/health/stuck-runs.ts";
 import type { State } from "../../jobs/state.ts";
 import { isSuspect } from "../../jobs/suspects.ts";
-import type { QueueWaits, WaitReason, Waits } from "../../jobs/views.ts";
+import { waitReasons, type QueueWaits, type WaitReason, type Waits } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
 import { Line, type WaitList } from "./line.ts";
 import { jobOf } from "./line-index.ts";
+import { sampleLines } from "./line-sample.ts";
 import type { Lines } from "./lines.ts";
 import { readyNodeOf } from "../../jobs/every-node/rules.ts";
 import { targetWaitMs } from "../../jobs/targets/rules.ts";
@@ -22,28 +23,26 @@ type Demand = { readonly spec: ClassSpec; readonly hasNode: boolean; count: numb
 type Queues = Map<QueueRow, QueueTally>;
 type Sums = { readonly queues: Queues; readonly spaces: Map<Space, Queues> };
 
-/** These tell the health check of the runs that wait for a node or a slot. Each call stands for `count` runs like that of `job`. */
-export type OnNoNode = (job: number, count: number) => void;
-export type OnSlotWait = (wait: SlotWait) => void;
+/** With `queues`, only their runs are counted. */
+export type WaitsQuery = {
+  readonly queues?: readonly string[] | undefined;
+  readonly onNoNode?: OnNoNode;
+  readonly onSlotWait?: OnSlotWait;
+};
 
-export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: OnNoNode, onSlotWait?: OnSlotWait): Waits {
+/** These tell the health check of the runs that wait for a node or a slot. Each call stands for `count` runs like that of `job`. */
+type OnNoNode = (job: number, count: number) => void;
+type OnSlotWait = (wait: SlotWait) => void;
+
+export function waitsIn(state: State, lines: Lines, nowMs: number, { queues: names, onNoNode, onSlotWait }: WaitsQuery): Waits {
   const sums: Sums = { queues: new Map(), spaces: new Map() };
-  const reasons: Record<WaitReason, number> = {
-    slot: 0,
-    self: 0,
-    key: 0,
-    queue: 0,
-    rate: 0,
-    paused: 0,
-    placement: 0,
-    steps: 0,
-    capacity: 0,
-  };
+  const reasons = Object.fromEntries(waitReasons.map((reason) => [reason, 0])) as Record<WaitReason, number>;
   const demands = new Map<string, Demand>();
   const [full] = lines.all;
   const blockedByKeys = lines.countBlockedByKeys();
-  for (const line of lines.all) {
-    if (line.count === 0 || !(line instanceof Line)) continue;
+  const waitingLines = linesOf(state, lines, names);
+  const samples = sampleLines(waitingLines, ({ shared }) => (names === undefined ? shared.space : shared.queue));
+  for (const { line, runs: sampled } of samples) {
     const { shared, flow } = line;
     const obstacle = sharedObstacle(state, shared, undefined, nowMs);
     const demand = demands.get(flow.needsName) ?? { spec: line.needs, hasNode: eligibleNodes(state, line.needs).length > 0, count: 0 };
@@ -54,11 +53,12 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
     const byKey = room !== undefined || obstacle === "cluster_paused" ? 0 : (blockedByKeys.get(line) ?? 0);
     const byRate = room !== undefined || usual === "paused" ? 0 : line.throttled;
     const dueAtMs = oldestIn(lines, line);
-    for (const [reason, runs] of [
+    for (const [reason, own] of [
       ["key", byKey + byRate],
       [room ?? usual, line.count - byKey - byRate],
     ] as const) {
-      if (runs === 0) continue;
+      if (own === 0) continue;
+      const runs = (own * sampled) / line.count;
       reasons[reason] += runs;
       if (reason === "placement" && onNoNode) forSamples(state, lines, line, runs, onNoNode);
       if (reason === "slot" && onSlotWait) {
@@ -83,7 +83,13 @@ export function waitsIn(state: State, lines: Lines, nowMs: number, onNoNode?: On
     });
   }
   const spaces = Object.fromEntries([...sums.spaces].map(([{ name }, queues]) => [name, byName(queues)]));
-  return { queues: byName(sums.queues), reasons, spaces, needs: largestNeeds(demands.values()) };
+  const isSampled = samples.length < waitingLines.length;
+  return { queues: byName(sums.queues), reasons, spaces, needs: largestNeeds(demands.values()), ...(isSampled && { isSampled }) };
+}
+
+function linesOf({ groups }: State, { all }: Lines, queueNames: readonly string[] | undefined): Line[] {
+  const queues = queueNames && new Set(queueNames.map((name) => groups.queues.get(name)));
+  return all.filter((line): line is Line => line.count > 0 && line instanceof Line && queues?.has(line.shared.queue) !== false);
 }
 
 function oldestIn(lines: Lines, line: Line): number {

@@ -1,6 +1,5 @@
 // Asks the leader how many runs are waiting. Requests are throttled and shared between callers. The result is undefined if the leader
 // doesn't respond in time.
-// (W2) Many teams may poll for their own counts, so the leader caches the result. The longer it took to compute, the longer it is kept.
 
 import type { Waits } from "../../../jobs/views.ts";
 import { limits } from "../../../limits.ts";
@@ -13,63 +12,54 @@ export type WaitsIo = {
   readonly system: System;
   leader(): string | undefined;
   /** Returns the local counts if this node is the leader. */
-  own(): Waits | undefined;
+  own(queues?: readonly string[]): Waits | undefined;
   send(to: string, message: readonly unknown[]): boolean;
 };
 
-type PendingRequest = { readonly number: number; readonly atMs: number; readonly waits: Promise<Waits | undefined> };
+type PendingRequest = { readonly atMs: number; readonly waits: Promise<Waits | undefined> };
 
 export class LeaderWaits {
   private readonly io: WaitsIo;
   private asked: PendingRequest | undefined;
-  private looked: { readonly waits: Waits; readonly untilMs: number } | undefined;
   private last = 0;
-  private tell: (waits: Waits | undefined) => void = () => undefined;
+  private readonly pending = new Map<unknown, (waits: Waits | undefined) => void>();
 
   constructor(io: WaitsIo) {
     this.io = io;
   }
 
-  now(): Promise<Waits | undefined> {
-    const { io } = this;
-    const own = io.own();
-    if (own !== undefined) return Promise.resolve(own);
-    const nowMs = io.system.monotonicMs();
-    if (this.asked === undefined || nowMs - this.asked.atMs >= limits.waitsAskMs) {
-      this.asked = { number: ++this.last, atMs: nowMs, waits: this.ask(this.last) };
-    }
+  /** The counts of the named `queues` are exact, however many others there are. */
+  async now(queues?: readonly string[]): Promise<Waits | undefined> {
+    const all = this.io.own() ?? (await this.askForAll());
+    return queues !== undefined && all?.isSampled === true ? (this.io.own(queues) ?? this.ask(queues)) : all;
+  }
+
+  private askForAll(): Promise<Waits | undefined> {
+    const nowMs = this.io.system.monotonicMs();
+    if (this.asked === undefined || nowMs - this.asked.atMs >= limits.waitsAskMs) this.asked = { atMs: nowMs, waits: this.ask() };
     return this.asked.waits;
   }
 
-  /** Like `now`, but the result is cached even when this node is the leader (W2). */
-  forTeams(): Promise<Waits | undefined> {
-    const { system } = this.io;
-    const beganMs = system.monotonicMs();
-    if (this.looked !== undefined && beganMs < this.looked.untilMs) return Promise.resolve(this.looked.waits);
-    const waits = this.io.own();
-    if (waits === undefined) return this.now();
-    const endedMs = system.monotonicMs();
-    this.looked = { waits, untilMs: endedMs + limits.countsRest * (endedMs - beganMs) };
-    return Promise.resolve(waits);
-  }
-
-  private ask(number: number): Promise<Waits | undefined> {
+  private ask(queues?: readonly string[]): Promise<Waits | undefined> {
     const { io } = this;
-    const leader = io.leader();
-    if (leader === undefined || !io.send(leader, [REQUEST, number])) return Promise.resolve(undefined);
+    const [leader, number] = [io.leader(), ++this.last];
+    if (leader === undefined || !io.send(leader, [REQUEST, number, ...(queues ? [queues] : [])])) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      const timer: Timer = io.system.after(limits.waitsAskMs, () => resolve(undefined));
-      this.tell = (waits) => {
+      const tell = (waits: Waits | undefined): void => {
+        this.pending.delete(number);
         timer.cancel();
         resolve(waits);
       };
+      const timer: Timer = io.system.after(limits.waitsAskMs, () => tell(undefined));
+      this.pending.set(number, tell);
     });
   }
 
   /** Handles a peer's message. Returns false if the message isn't about waiting runs. */
-  take(from: string, [kind, number, text]: readonly unknown[]): boolean {
-    if (kind === REQUEST) this.io.send(from, [RESPONSE, number, JSON.stringify(this.io.own() ?? null)]);
-    if (kind === RESPONSE && number === this.last && typeof text === "string") this.tell((JSON.parse(text) as Waits | null) ?? undefined);
+  take(from: string, [kind, number, body]: readonly unknown[]): boolean {
+    if (kind === REQUEST)
+      this.io.send(from, [RESPONSE, number, JSON.stringify(this.io.own(Array.isArray(body) ? body : undefined) ?? null)]);
+    if (kind === RESPONSE && typeof body === "string") this.pending.get(number)?.((JSON.parse(body) as Waits | null) ?? undefined);
     return kind === REQUEST || kind === RESPONSE;
   }
 }
