@@ -5,7 +5,7 @@ import { parseInstant } from "../base/time.ts";
 import type { Answer, Answered, ChangeOrigin, Consistency, Query } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
 import { withPlainCursor, withSealedCursor } from "./access/sealing.ts";
-import { turnAfterQuery } from "./turns.ts";
+import { turnAfterQuery, withFewPages } from "./turns.ts";
 import type { Backend } from "./backend.ts";
 
 export type AnswerOf<Kind extends Answer["kind"]> = Extract<Answer, { readonly kind: Kind }>;
@@ -23,8 +23,12 @@ export async function read<Kind extends Answer["kind"]>(
 ): Promise<Read<Kind>> {
   const { number, signal }: Exclude<Reader, string> = reader === "itself" ? {} : reader;
   const plain = withPlainCursor(backend, query);
-  const answered = await backend.query(number === undefined ? plain : { ...plain, reader: number }, consistency, signal);
-  await turnAfterQuery(backend, number ?? ITSELF);
+  const ask = async (): Promise<Answered> => {
+    const answered = await backend.query(number === undefined ? plain : { ...plain, reader: number }, consistency, signal);
+    await turnAfterQuery(backend, number ?? ITSELF);
+    return answered;
+  };
+  const answered = await (plain.kind === "jobs" ? withFewPages(backend, number ?? ITSELF, ask) : ask());
   const answer = withSealedCursor(backend, answered.answer);
   assert(answer.kind === plain.kind, `asked for ${plain.kind}, got ${answer.kind}`);
   return { answer: answer as AnswerOf<Kind>, headers: freshness(answered, consistency) };

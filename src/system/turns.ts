@@ -53,6 +53,27 @@ export class CallerTurns {
   }
 }
 
+/** Lets each caller have only a few pieces of work under way. The others wait, in order. */
+export class CallerWindows {
+  private readonly size: number;
+  private readonly callers = new Map<number, { open: number; readonly waiting: (() => void)[] }>();
+
+  constructor(size: number) {
+    this.size = size;
+  }
+
+  async run<T>(caller: number, work: () => Promise<T>): Promise<T> {
+    const window = this.callers.getOrInsertComputed(caller, () => ({ open: 0, waiting: [] }));
+    if (++window.open > this.size) await new Promise<void>((resolve) => window.waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      if (--window.open === 0) this.callers.delete(caller);
+      window.waiting.shift()?.();
+    }
+  }
+}
+
 /** By then, a piece that was resumed has run as far as it can. */
 function microtasksDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
