@@ -1,7 +1,6 @@
 // Owns: the core thread of a node: real disk, real links and the port to the face around one host (src/cluster/host.ts). User code and
 // hostile HTTP traffic are on the face's thread and cannot delay a heartbeat here.
 
-import { serialize } from "node:v8";
 import { parentPort } from "node:worker_threads";
 import { assert, PawlError } from "./base/errors.ts";
 import { buffersToMove } from "./cluster/workers/call-replies.ts";
@@ -24,6 +23,7 @@ import type { LinkEvents } from "./net/links.ts";
 import { entryKinds } from "./raft/wire.ts";
 import { LevelDisk } from "./storage/disk/leveldisk.ts";
 import { realSystem } from "./system.ts";
+import { withJobsPacked } from "./threads/packed-jobs.ts";
 import { BusyTime } from "./threads/busy-time.ts";
 import { clusterKeyFile } from "./threads/clusterkeyfile.ts";
 import { memberNotes } from "./threads/member-notes.ts";
@@ -86,11 +86,6 @@ function heard(host: Host, clusterKey: ClusterKey, terms: CertificateTerms, data
 }
 
 const busy = new BusyTime(realSystem);
-
-function withJobsPacked(message: CoreToFace): CoreToFace {
-  const hasJobs = message.kind === "answered" && (message.answered?.answer.kind === "job" || message.answered?.answer.kind === "jobs");
-  return hasJobs ? { kind: "answered", id: message.id, packed: new Uint8Array(serialize(message.answered)) } : message;
-}
 
 async function run(options: CoreOptions, port: NonNullable<typeof parentPort>): Promise<void> {
   const post = (message: CoreToFace): void =>

@@ -48,17 +48,6 @@ export function storesSpec(change: Change, test: (spec: Pick<JobPatch, "schedule
   return Array.from({ length: bulk.count }, (_, at) => bulk.settings(at)).some(test);
 }
 
-/** Whether the change stores a payload that passes the test, for a job that may have this type. */
-export function storesPayload(change: Change, jobType: string, test: (payload: unknown) => boolean): boolean {
-  let isFound = false;
-  const look = <T>(value: T, payload: unknown): T => {
-    isFound ||= test(payload);
-    return value;
-  };
-  mapSpecs(change, jobType, { created: (spec) => look(spec, spec.payload), updated: (update) => look(update, update.patch.payload) });
-  return isFound;
-}
-
 /** The last release reads no other years. */
 export function hasFarRuleDate({ schedule }: Pick<JobPatch, "schedule">): boolean {
   const lines = schedule?.kind === "any" ? schedule.of.flatMap((rule) => (rule.kind === "rrule" ? rule.lines : [])) : [];

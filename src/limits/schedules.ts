@@ -36,8 +36,6 @@ export const scheduleLimits = {
   /** A batch is split if it replaces more bytes of definitions, or if the passed due times of its jobs take more bytes of items. */
   replacedPerBatchMaxBytes: 512 * 1024,
   settledPerBatchMaxBytes: 16 * 1024,
-  /** In the budget of a scan, compiling a series counts as this many rows. */
-  rowsPerSeries: 128,
   /** How many due times a forecast computes for series, and for jobs with skips or a limit on their runs. */
   forecastSeriesTimesMax: 100_000,
   /** An earlier `as_of` counts as this long ago. */

@@ -11,7 +11,7 @@ const summarize = "src/jobs/families/summarize.ts";
 export const actions: readonly Mutant[] = [
   mutant("H33a", "a woken job keeps its old time in its definition", state, {
     file: wake,
-    find: '{ ...spec, schedule: { kind: "at", atMs } }',
+    find: 'revised(spec, { schedule: { kind: "at", atMs } })',
     put: "spec",
   }),
   mutant("H33a", "a delay ends beside a triggered run", state, {

@@ -40,6 +40,7 @@ import { lookUp } from "./search/endedindex.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
 import { errorOfEnded, searchTable, type RowSearch } from "./search/error-search.ts";
 import { StoppedJobs, withStop } from "./search/stopped-jobs.ts";
+import { unparsedPayloadOf } from "../../definition/stored.ts";
 
 /** Rows of ended jobs that one answer looks through for those that fit. */
 const LOOKED = { limit: 512, maxBytes: limits.listPageMaxBytes };
@@ -407,7 +408,14 @@ function withoutPast(view: JobView): JobView {
 
 /** What it costs to send the job to the main thread, in characters. A payload can have 100,000 values, and a hook's can be megabytes. */
 export function weightOf({ spec }: JobView): number {
-  return weightOfValue(spec.payload) + weightOfValue(spec.schedule);
+  const json = unparsedPayloadOf(spec);
+  return (json === undefined ? weightOfValue(spec.payload) : weightOfJson(json)) + weightOfValue(spec.schedule);
+}
+
+function weightOfJson(json: string): number {
+  let values = 1;
+  for (let at = 0; at < json.length; at++) if (json[at] === "," || json[at] === "[" || json[at] === "{") values++;
+  return json.length + values * limits.listedValueChars;
 }
 
 function weightOfValue(value: unknown): number {

@@ -19,7 +19,7 @@ import { makeUnsure } from "../unsure.ts";
 import { PAUSED_BY_RESTORE, branchOf, endBranch, noteInheritedTokens } from "../lineage.ts";
 import { noteLostRuns } from "../finished/lost-runs.ts";
 import { BACKUP_JOB } from "../../definition/backup-job.ts";
-import { specBytes } from "../../definition/stored.ts";
+import { revised, specBytes } from "../../definition/stored.ts";
 import { putBackupRecord } from "../backups.ts";
 import { specOf } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -59,7 +59,7 @@ function pauseBackups(state: State): void {
   const { jobs } = state;
   while (jobs.liveHead[job] !== 0) endExecution(state, jobs.liveHead[job] as number, ending.cancelled, state.clockMs, "cancelled; restore");
   state.changedBy = PAUSED_BY_RESTORE;
-  revise(state, job, specBytes({ ...specOf(definitionOf(state, job)), paused: true }), "pause");
+  revise(state, job, specBytes(revised(specOf(definitionOf(state, job)), { paused: true })), "pause");
   state.changedBy = undefined;
   pauseRow(state, job);
   putBackupRecord(state.settings, { isRestored: true });

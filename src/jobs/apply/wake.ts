@@ -4,7 +4,7 @@
 import type { ByteReader } from "../../base/bytes.ts";
 import { supports } from "../../base/state-versions.ts";
 import { waitKinds, type WaitKind } from "../../definition/actions.ts";
-import { classText, specBytes } from "../../definition/stored.ts";
+import { classText, revised, specBytes } from "../../definition/stored.ts";
 import { takeRef } from "../command.ts";
 import { specOf } from "../definition.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -169,7 +169,7 @@ function endDelay(state: State, job: number): void {
   const definition = definitionOf(state, job);
   const spec = specOf(definition);
   const atMs = earliestDueMs(state, job);
-  const specJson = specBytes({ ...spec, schedule: { kind: "at", atMs } });
+  const specJson = specBytes(revised(spec, { schedule: { kind: "at", atMs } }));
   const fields = { specJson, scheduleText: "", classText: classText(spec.class), oneShot: true, paused: false };
   redefine(state, job, { jobId: definition.jobId, nextDueMs: atMs, fields, runsMax: undefined }, true, definition);
   if (state.endedDelays.size >= limits.endedDelaysMax) state.endedDelays.clear();

@@ -8,6 +8,7 @@ import { coldKeys } from "../tables/cold.ts";
 import { findDeleted } from "../tables/job-ids.ts";
 import { managerOf } from "../managed/table.ts";
 import { runCountOf } from "../schedules/run-counts.ts";
+import { revised } from "../../definition/stored.ts";
 import { decodeDefinition, specOf } from "../definition.ts";
 import type { Definition, Ended } from "../definition.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
@@ -41,7 +42,7 @@ export function jobStatus(state: State, job: number): JobViewStatus | ExecutionV
 export function presentSpec({ jobs }: State, job: number, definition: Definition): JobSpec {
   const spec = specOf(definition);
   const paused = jobs.has(job, jobFlags.paused);
-  return spec.paused === paused ? spec : { ...spec, paused };
+  return spec.paused === paused ? spec : revised(spec, { paused });
 }
 
 export function showJob(state: State, job: number, lastEnded: HistoryRow | undefined): JobView {
