@@ -51,13 +51,12 @@ export type WaitAtStart = Pick<WaitRequest, "kind" | "name" | "tries" | "isUnkno
   readonly inMs?: number | undefined;
 };
 
-/** `retry` and `timeoutMs` are the job's, which are the defaults of each step. With `canStop`, the cluster takes stops and notes. */
+/** `retry` and `timeoutMs` are the job's, which are the defaults of each step. */
 export type WorkflowAtStart = {
   readonly retry: RetrySpec;
   readonly timeoutMs: number;
   readonly waits: readonly WaitAtStart[];
-  readonly canStop?: boolean | undefined;
-  /** How many attempts have failed since the run last got further. Without it, an error outside a step is final. */
+  /** How many attempts have failed since the run last got further. Only a server that is too old leaves it out. */
   readonly failures?: number | undefined;
   /** An error has ended an attempt since then, so the handler must ask for all earlier work before it begins any more. */
   readonly mustReplay?: boolean | undefined;
@@ -80,10 +79,7 @@ export type WorkflowNews = {
   readonly workflow?: WorkflowAtStart | undefined;
 };
 
-/**
- * Asks to make a job's run a workflow. It has the form of a stray without a run, which a state before version 8 ignores. So a response
- * without news means that the attempt has to use the protocol of plain steps.
- */
+/** Asks to make a job's run a workflow. It has the form of a stray without a run, which a state before version 8 ignores. */
 export const PROMOTION = { kind: "stray", name: "promotion", value: "", durationMs: 0 } as const;
 
 /** What every write of a workflow adds: how many outcomes the attempt has, and for how long its steps in flight may still run. */

@@ -200,7 +200,7 @@ export class AttemptSteps {
   async failure(thrown: unknown): Promise<Unfinished> {
     if (this.runtime?.refusal !== undefined) return this.runtime.refusal;
     const fault = this.runtime?.faultOf(thrown);
-    const outcome = this.outcomeOf(thrown, fault !== undefined && fault.hasTriesLeft !== true);
+    const outcome = this.outcomeOf(thrown, fault !== undefined);
     if (fault === undefined || outcome.snooze !== undefined) return outcome;
     const { host, output } = this.options();
     const skipped = this.unreached(host.atStart?.stored ?? []);
@@ -213,7 +213,7 @@ export class AttemptSteps {
   private outcomeOf(thrown: unknown, isStored: boolean): Unfinished {
     const { output, deliverOnce } = this.attempt;
     const outcome = thrownOutcome(thrown, output) as Unfinished;
-    if (isStored || this.runtime?.isErrorFinal === true) return { ok: false, error: outcome.error, isFinal: true };
+    if (isStored) return { ok: false, error: outcome.error, isFinal: true };
     if (!orElse(() => IS_UNCOUNTED in (thrown as object), false)) return outcome;
     const { error, waitMs = limits.takeGivenBackMs } = outcome;
     if (deliverOnce) return { ok: false, error: `an at-most-once job can't be retried, even with count: false: ${error}`, isFinal: true };

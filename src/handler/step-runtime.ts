@@ -27,8 +27,8 @@ import type { Timer } from "../system.ts";
 export type Unfinished = Extract<RunOutcome, { ok: false }>;
 export type HandlerEnd = { readonly value: unknown } | { readonly error: unknown };
 export type NumberedStep = StoredStep & { readonly position: number };
-/** The step that an error came from. With `hasTriesLeft`, its failure isn't stored. */
-export type Fault = { readonly name: string; readonly hasTriesLeft?: true };
+/** The step that an error came from. */
+export type Fault = { readonly name: string };
 
 export type StepOptions = {
   readonly host: StepHost;

@@ -1,7 +1,8 @@
 // What one attempt knows of its run's step log, and how it learns more (H39). It sends the attempt's writes, takes in the outcomes that
 // come back, polls for those of open waits, and keeps the attempt's deadline ahead of its steps. workflow-steps.ts adds the calls.
 
-import { stepLabel, type FinishedStep, type LastAttempt, type Snooze, type StepRecord } from "../definition/steps.ts";
+import { OLDEST_SERVED_RELEASE } from "../base/state-versions.ts";
+import { stepLabel, type FinishedStep, type LastAttempt } from "../definition/steps.ts";
 import {
   PROMOTION,
   waitLabel,
@@ -9,11 +10,10 @@ import {
   type WaitRequest,
   type WorkflowAtStart,
   type WorkflowNews,
-  type WorkflowSync,
 } from "../definition/workflows.ts";
 import { limits } from "../limits.ts";
 import type { Timer } from "../system.ts";
-import type { StepHost, StoreVerdict } from "./host.ts";
+import type { StepHost } from "./host.ts";
 import { promisesSettled, StepRuntime, type HandlerEnd, type NumberedStep, type StepOptions } from "./step-runtime.ts";
 import { StepTry } from "./step-try.ts";
 import { CallHistory, isWorkLabel } from "./call-history.ts";
@@ -23,12 +23,19 @@ export type KnownWait = Omit<WaitAtStart, "inMs"> & { readonly dueAtMs: number }
 
 export const NEVER = Number.POSITIVE_INFINITY;
 
+/** Stands in for the job's policies until the cluster has sent them. No step begins before that. */
+const UNKNOWN_JOB: WorkflowAtStart = {
+  retry: { maxAttempts: 1, backoff: "fixed", initialMs: 0, maxMs: 0, multiplier: 1, jitter: 0 },
+  timeoutMs: limits.timeoutMaxMs,
+  waits: [],
+};
+const SERVER_TOO_OLD = `steps need a server with Pawl ${OLDEST_SERVED_RELEASE} or later; upgrade the members first`;
+
 export abstract class WorkflowLink extends StepRuntime {
   protected readonly host: StepHost;
-  protected job = PlainLog.workflow;
+  protected job: WorkflowAtStart = UNKNOWN_JOB;
   private hasAskedToPromote = false;
-  protected plain: PlainLog | undefined;
-  protected lastAttempt: LastAttempt | undefined;
+  private lastAttempt: LastAttempt | undefined;
   protected readonly held = new HeldCalls();
   /** What the cluster has said about the descendants since the handler's last call or outcome. */
   protected family: "asked" | "at_work" | "at_rest" | undefined;
@@ -75,11 +82,12 @@ export abstract class WorkflowLink extends StepRuntime {
     return own?.isLast ?? (this.lastAttempt !== undefined || this.faults.size > 0);
   }
 
-  private adopt(workflow: WorkflowAtStart): void {
+  private adopt(workflow: WorkflowAtStart | undefined): void {
+    if (workflow?.failures === undefined) return void (this.halted ??= { error: new Error(SERVER_TOO_OLD) });
     const { retry, timeoutMs, failures, mustReplay } = workflow;
     this.job = workflow;
     this.coveredUntilMs = this.nowMs + timeoutMs;
-    if (failures !== undefined && retry.maxAttempts > 1 && !this.options.deliverOnce) {
+    if (retry.maxAttempts > 1 && !this.options.deliverOnce) {
       this.lastAttempt = failures + 1 >= retry.maxAttempts ? "unless_step" : undefined;
     }
     this.held.unasked = new Set(mustReplay === true ? this.calls.unaskedWork() : []);
@@ -91,8 +99,7 @@ export abstract class WorkflowLink extends StepRuntime {
     this.background(async () => {
       const verdict = await this.host.store(PROMOTION, { seen: this.stored.size });
       if (verdict !== undefined && "code" in verdict) this.refused(verdict);
-      if (verdict === undefined) this.plain = new PlainLog(this.host);
-      this.adopt(verdict?.workflow ?? PlainLog.workflow);
+      this.adopt(verdict?.workflow);
       if (verdict !== undefined) this.hear(verdict);
       this.renewDeadline();
       this.held.release(false);
@@ -131,7 +138,7 @@ export abstract class WorkflowLink extends StepRuntime {
   }
 
   protected renew(timeoutMs: number): void {
-    if (this.job !== PlainLog.workflow) this.host.renew(timeoutMs);
+    if (this.job !== UNKNOWN_JOB) this.host.renew(timeoutMs);
   }
 
   /** Sends a write, and takes in the outcomes that come back. */
@@ -144,30 +151,12 @@ export abstract class WorkflowLink extends StepRuntime {
       after: this.calls.made.get(stepLabel(record.kind === "retry" ? "step" : record.kind, record.name))?.after,
     };
     const sync = { seen: this.stored.size, timeoutMs, ...(this.stopsOnFailure && { stopsOnFailure: true }) };
-    const verdict = await (this.plain ?? this.host).store(write, purpose === "room" ? undefined : sync);
+    const verdict = await this.host.store(write, purpose === "room" ? undefined : sync);
     if (verdict !== undefined && "code" in verdict) this.refused(verdict);
     if (verdict !== undefined) this.hear(verdict);
-    const isStored = record?.kind === "step" || (record?.kind === "failure" && this.plain === undefined);
-    if (isStored) this.regainRetries();
+    if ((record?.kind === "step" || record?.kind === "failure") && this.lastAttempt === "unless_step") this.lastAttempt = undefined;
     if (purpose === "family" && this.family === "asked") this.family = verdict && (verdict.isFamilyAtWork === true ? "at_work" : "at_rest");
     this.schedulePoll();
-  }
-
-  private regainRetries(): void {
-    if (this.lastAttempt === "unless_step") this.lastAttempt = undefined;
-  }
-
-  /** Returns whether there were any. */
-  protected storePlainFailures(): boolean {
-    const failures = this.plain?.failures.splice(0) ?? [];
-    for (const failure of failures) {
-      this.background(async () => {
-        const verdict = await this.host.store(failure);
-        if (verdict !== undefined && "code" in verdict) this.refused(verdict);
-        this.regainRetries();
-      });
-    }
-    return failures.length > 0;
   }
 
   private hear({ from, count, outcomes, isCancelled = false }: WorkflowNews): void {
@@ -279,42 +268,5 @@ class HeldCalls {
       this.held.delete(label);
       begin();
     }
-  }
-}
-
-// Stands in for a cluster that can't make a job's run a workflow, because its state version is below 8. It stores the steps with the
-// protocol of plain steps (H30), and answers as a workflow's cluster would. That protocol has no open waits. So each try of a step takes an
-// attempt, a sleep begins when its attempt ends, and the job's timeout applies to the attempt.
-
-export class PlainLog {
-  /** Whether a try is the last depends on its attempt, and not on this policy. */
-  static readonly workflow: WorkflowAtStart = {
-    retry: { maxAttempts: limits.snoozesMax, backoff: "fixed", initialMs: 0, maxMs: 0, multiplier: 1, jitter: 0 },
-    timeoutMs: limits.timeoutMaxMs,
-    waits: [],
-  };
-
-  /** By name. */
-  readonly sleeps = new Map<string, Snooze>();
-  /** What the steps that need another try have thrown, by label. */
-  readonly errors = new Map<string, unknown>();
-  /** A resume replays the stored failures of such a log. So one is stored only once the handler goes on from it. */
-  readonly failures: StepRecord[] = [];
-  private readonly host: StepHost;
-  private readonly outcomes: WorkflowNews["outcomes"][number][] = [];
-
-  constructor(host: StepHost) {
-    this.host = host;
-  }
-
-  async store(record: StepRecord | undefined, sync?: WorkflowSync): Promise<StoreVerdict> {
-    if (sync === undefined) return this.host.store(record);
-    if (record?.kind === "sleep") this.sleeps.set(record.name, { name: record.name, forMs: record.forMs, untilMs: record.untilMs });
-    if (record?.kind !== "step" && record?.kind !== "failure") return undefined;
-    const plain = { ...record, after: undefined };
-    const refusal = record.kind === "failure" ? void this.failures.push(plain) : await this.host.store(plain);
-    if (refusal !== undefined) return refusal;
-    const from = this.host.atStart?.stored.length ?? 0;
-    return { from, count: from + this.outcomes.push({ name: record.name, kind: record.kind }), outcomes: [...this.outcomes] };
   }
 }

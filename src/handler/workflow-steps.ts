@@ -14,7 +14,7 @@ import { errorJson } from "./step-errors.ts";
 import { afterFailure, knownOptions, policyOf, StepTry, type StepPolicy } from "./step-try.ts";
 import { ignore, wakeOf, type HandlerEnd, type NumberedStep } from "./step-runtime.ts";
 import { thrownOutcome, thrownText } from "./thrown.ts";
-import { NEVER, PlainLog, WorkflowLink, type KnownWait } from "./workflow-link.ts";
+import { NEVER, WorkflowLink } from "./workflow-link.ts";
 import type { WaitOptions, WorkflowStepContext, WorkflowStepOptions } from "./workflow-types.ts";
 import { lostValue } from "../base/lost-values.ts";
 import { lostKindIn } from "./values.ts";
@@ -32,8 +32,6 @@ type StepFunction = (step: WorkflowStepContext) => unknown;
 type StepCall = { readonly name: string; readonly run: StepFunction; readonly policy: StepPolicy; readonly inCaller: InContext };
 
 export class WorkflowSteps extends WorkflowLink {
-  /** The handler of a declared workflow has thrown, and the cluster can't make its retry safe. */
-  isErrorFinal = false;
   /** The label of the stop that is under way. Until it returns, every other call is stopped as well. */
   private stopping: string | undefined;
   private readonly backoffs = new Set<Timer>();
@@ -54,7 +52,6 @@ export class WorkflowSteps extends WorkflowLink {
     try {
       return await handler();
     } catch (error) {
-      this.isErrorFinal = this.job.failures === undefined;
       // The run's earlier writes may come from code without the option.
       if (stopsOnFailure) this.poll();
       throw error;
@@ -255,11 +252,11 @@ export class WorkflowSteps extends WorkflowLink {
   private async tryOnce(call: StepCall): Promise<void> {
     const { name, run, policy } = call;
     if (this.host.atStart?.mustAsk === true) await this.hasRoom();
-    this.isHandedBack ||= this.plain === undefined && this.host.isLeaving();
+    this.isHandedBack ||= this.host.isLeaving();
     const label = stepLabel("step", name);
     if (this.isStopped || this.isHandedBack || this.calls.stopped.has(label)) return;
     const before = this.waits.get(label);
-    const retry = this.plain !== undefined && this.lastAttempt !== undefined ? { ...policy.retry, maxAttempts: 1 } : policy.retry;
+    const { retry } = policy;
     const own = new StepTry(this.host, policy.timeoutMs, this.options.deliverOnce || (before?.tries ?? 0) + 1 >= retry.maxAttempts);
     this.tries.set(label, own);
     this.renewDeadline();
@@ -284,7 +281,6 @@ export class WorkflowSteps extends WorkflowLink {
       return this.sync({ name, kind: "failure", value, durationMs: own.durationMs });
     }
     this.waits.set(label, { kind: "retry", name, tries, isUnknown, dueAtMs: this.nowMs + forMs });
-    if (this.plain !== undefined) return void this.plain.errors.set(label, ending.error);
     const value = mask(text).slice(0, limits.errorTextMaxBytes).toWellFormed().replaceAll("\0", "");
     await this.sync({ name, kind: "retry", value, durationMs: own.durationMs, forMs, tries, isUnknown });
     this.nextTry(call, tries + 1 >= retry.maxAttempts ? limits.lastTryDelayMinMs : 0);
@@ -337,10 +333,10 @@ export class WorkflowSteps extends WorkflowLink {
   private beginReactions(): boolean {
     const isInBackoff = (label: string): boolean => label.startsWith("step") && !this.held.has(label);
     if ([...this.pending.keys()].some(isInBackoff) || this.family === "at_work") return false;
-    if (this.family === undefined && this.job.failures !== undefined && this.calls.hasChildren) {
+    if (this.family === undefined && this.calls.hasChildren) {
       this.family = "asked";
       this.background(() => this.sync(undefined, "family"));
-    } else if (!this.storePlainFailures()) this.held.release(true);
+    } else this.held.release(true);
     return true;
   }
 
@@ -393,7 +389,6 @@ export class WorkflowSteps extends WorkflowLink {
   }
 
   private suspend(reason: string, forMs?: number): void {
-    if (this.plain !== undefined) return this.endPlainAttempt(this.plain);
     const unasked = [...this.waits].filter(([label, { kind }]) => kind === "retry" && !this.used.has(label));
     if (unasked.length >= limits.workflowUnaskedRetriesMax && this.backoffs.size > 0) {
       const problem = `${unasked.length} steps that failed, such as ${unasked[0]?.[0]}, weren't called again`;
@@ -405,18 +400,6 @@ export class WorkflowSteps extends WorkflowLink {
     const rest = this.family === "at_work" && { awaitsRest: true };
     const snooze = { seen: this.stored.size, forMs, note, ticket: this.ticket, progress: this.options.lastProgress?.(), ...rest };
     this.suspension = { ok: false, error: reason, snooze };
-    this.close({ value: undefined });
-  }
-
-  private endPlainAttempt({ errors, sleeps }: PlainLog): void {
-    this.ticket = undefined;
-    for (const [label, error] of errors) {
-      this.faults.set(error, { name: (this.waits.get(label) as KnownWait).name, hasTriesLeft: true });
-      return this.close({ error });
-    }
-    if (this.storePlainFailures()) return;
-    const [first] = this.awaitedWaits();
-    this.suspension = { ok: false, error: `stopped at sleep "${first?.name}"`, snooze: sleeps.get(first?.name ?? "") ?? { forMs: 0 } };
     this.close({ value: undefined });
   }
 

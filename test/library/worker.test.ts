@@ -184,6 +184,16 @@ test("progress goes again to the next member", async () => {
   assert.deepEqual(servers, ["a", "b", "c"]);
 });
 
+const stepsOf = ({ lines }: Exchange): { value: string }[] => (lines[0]?.["steps"] ?? []) as { value: string }[];
+
+const retry = { max_attempts: 3, backoff: "fixed", initial_ms: 1_000, max_ms: 1_000, multiplier: 1, jitter: 0 };
+const PROMOTED = { from: 0, count: 0, outcomes: [], promoted: { retry, waits: [], failures: 0, timeout_ms: 60_000 } };
+
+/** The verdict on a run's step at this position. */
+function storedAt(from: number, name: string): object {
+  return { stored: true, news: { from, count: from + 1, outcomes: [{ name, kind: "step" }] } };
+}
+
 test("only a slow step is named, without a heartbeat, and again after a lost call", async () => {
   const handler = async ({ step }: JobContext, { system }: Scripted): Promise<void> => {
     for (const [name, forMs] of Object.entries({ quick: 700, slow: 5_000 }))
@@ -191,13 +201,15 @@ test("only a slow step is named, without a heartbeat, and again after a lost cal
     await new Promise(() => undefined);
   };
   const { cluster } = await working([handler]);
+  const verdictOn = (body: string): object =>
+    body.includes("promotion") ? { stored: true, news: PROMOTED } : body.includes('"seen":0') ? storedAt(0, "quick") : storedAt(1, "slow");
   const names: string[] = [];
   for (let round = 0; round < 35; round++) {
     for (const { body, lose, reply } of await cluster.sent(200)) {
       assert.doesNotMatch(String(body), /heartbeat/);
       names.push(...(/"current_step":(?:\{"name":")?(\w+)/.exec(String(body))?.slice(1) ?? []));
       if (round === 16) lose();
-      else reply({ ...QUIET, steps: [{ stored: true }] });
+      else reply({ ...QUIET, steps: [verdictOn(String(body))] });
     }
   }
   assert.deepEqual(names, ["slow", "slow", "null"]);
@@ -211,41 +223,45 @@ test("a revoked token aborts the handlers and rejects work()", async () => {
   assert.deepEqual([isAborted, cluster.system.timersCount], [true, 0]);
 });
 
-const stepsOf = ({ lines }: Exchange): { value: string }[] => (lines[0]?.["steps"] ?? []) as { value: string }[];
-
-/** Answers the runs' requests to become workflows as a state of version 7 does. */
-async function withPlainSteps(...given: Parameters<typeof working>): ReturnType<typeof working> {
+/** Answers the runs' requests to become workflows. */
+async function promoted(...given: Parameters<typeof working>): ReturnType<typeof working> {
   const own = await working(...given);
   const call = (await own.cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
-  call.reply({ ...QUIET, steps: stepsOf(call).map(() => ({ stored: true })) });
+  call.reply({ ...QUIET, steps: stepsOf(call).map(() => ({ stored: true, news: PROMOTED })) });
   return own;
 }
 
 test("steps of several runs share a call, which leaves at once and is repeated until it is answered", async () => {
   const seen: unknown[] = [];
-  const run = async ({ step, sleep, signal }: JobContext): Promise<void> => {
+  const run = async ({ step, signal }: JobContext): Promise<void> => {
     seen.push(await step("a b", ({ key }) => key).catch(() => signal.aborted));
-    await sleep("rest", "3d");
   };
-  const { cluster } = await withPlainSteps([run, run]);
+  const { cluster } = await promoted([run, run]);
   const [first, ...others] = (await cluster.sent()).filter((call) => stepsOf(call).length > 0);
   assert.deepEqual([stepsOf(first as Exchange).length, others], [2, []]);
   assert.deepEqual(first?.lines[0]?.["features"], ["steps", "move", "late_results"]);
   first?.lose();
   const second = await cluster.one(100);
   assert.deepEqual([second.server, second.body, seen], ["b", first?.body, []]);
-  second.reply({ ...QUIET, steps: [{ stored: true }, { stored: false, code: "capacity", error: "no room" }] });
-  const slept = { outcome: "snoozed", sleep: "rest", retry_after: "259200000ms" };
-  assert.deepEqual(resultsOf(await cluster.one()), [slept, { outcome: "interrupted" }]);
+  second.reply({ ...QUIET, steps: [storedAt(0, "a b"), { stored: false, code: "capacity", error: "no room" }] });
+  assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed" }, { outcome: "interrupted" }]);
   assert.deepEqual([seen, cluster.warnings], [["e:a%20b"], []]);
 });
 
+test("no step runs against a server that is too old to make the run a workflow", async () => {
+  const { cluster } = await working([({ step }) => step("a", () => assert.fail())]);
+  const call = (await cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
+  call.reply({ ...QUIET, steps: [{ stored: true }] });
+  const error = "steps need a server with Pawl 0.8.0 or later; upgrade the members first";
+  assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "failed", error }]);
+});
+
 test("a step that a proxy refuses fails only its own run", async () => {
-  const { cluster } = await withPlainSteps([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)]);
+  const { cluster } = await promoted([({ step }) => step("a", () => 1), ({ step }) => step("a", () => 2)]);
   for (let round = 0; round < 3; round++) {
     const call = (await cluster.sent()).find((each) => stepsOf(each).length > 0) as Exchange;
     if (stepsOf(call).some(({ value }) => value === "2")) call.refuse(413, "too_large");
-    else call.reply({ ...QUIET, steps: [{ stored: true }] });
+    else call.reply({ ...QUIET, steps: [storedAt(0, "a")] });
   }
   const failed = { outcome: "failed", error: `step "a" can't be stored: too_large`, retry: false };
   assert.deepEqual(resultsOf(await cluster.one()), [{ outcome: "completed", result: 1 }, failed]);

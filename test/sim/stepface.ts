@@ -1,11 +1,10 @@
-// Runs job handlers that consist of durable steps and sleeps in a simulated HTTP worker, using the real step runtime. Everything the
-// handlers do is reported to the checker in stepledger.ts.
+// Runs durable steps and sleeps in a simulated HTTP worker that knows only the protocol of plain steps (H30). Everything that its handlers
+// do is reported to the checker in stepledger.ts.
 
-import type { StepRecord } from "../../src/definition/steps.ts";
+import type { Snooze, StepRecord, StepsAtStart } from "../../src/definition/steps.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallResult, CallStep, StepVerdict } from "../../src/worker/remote/calls.ts";
 import { detailsOf, type StartDetails } from "../../src/worker/startdetails.ts";
-import { AttemptSteps } from "../../src/handler/run.ts";
 import type { StartBatch, StopBatch } from "../../src/worker/types.ts";
 import { demand } from "./oracle.ts";
 import type { WorkerSimContext } from "./remotes.ts";
@@ -13,7 +12,6 @@ import type { LedgerAttempt } from "./stepledger.ts";
 import type { Action, StepPrograms } from "./steps.ts";
 import { warningOf } from "./warnings.ts";
 import type { Process } from "./world.ts";
-import { PROMOTION } from "../../src/definition/workflows.ts";
 
 export type StepWorker = {
   readonly node: string;
@@ -23,6 +21,9 @@ export type StepWorker = {
   store(step: CallStep, answered: (verdict: StepVerdict) => void): void;
   report(result: CallResult): void;
 };
+
+/** `store` rejects if the step is refused, or the attempt has been stopped. */
+type PlainLog = StepsAtStart & { readonly signal: AbortSignal; store(step: StepRecord | undefined): Promise<void> };
 
 export class StepFace {
   private readonly around: WorkerSimContext;
@@ -58,7 +59,7 @@ export class StepFace {
   }
 
   private async attempt(
-    { jobId, executionId, steps: atStart, lastAttempt }: StartDetails,
+    { jobId, executionId, steps: atStart }: StartDetails,
     sequence: number,
     token: number,
   ): Promise<Omit<CallResult, "token">> {
@@ -69,62 +70,59 @@ export class StepFace {
     around.started({ sequence, token, node: worker.node, atMs: world.nowMs });
     const [attempt, actions] = this.programs.began(jobId, sequence, token);
     if (!attempt.isOnce && this.byBadLuck(0.05)) return { outcome: "snoozed", snooze: { forMs: 200, reason: "429" } };
-    const store = async (step: StepRecord | undefined): Promise<Exclude<StepVerdict, "stored"> | undefined> => {
-      // This worker stands for those that know only the protocol of plain steps.
-      if (step === PROMOTION) return undefined;
-      const verdict = await new Promise<StepVerdict>((resolve) => worker.store({ token, step }, resolve));
-      return verdict === "stored" ? undefined : verdict;
+    const store = async (step: StepRecord | undefined): Promise<void> => {
+      if ((await new Promise<StepVerdict>((resolve) => worker.store({ token, step }, resolve))) !== "stored") abort.abort();
+      abort.signal.throwIfAborted();
     };
-    const system = world.systemOf(worker.process, () => 0, world.random);
-    const after: typeof system.after = (delayMs, run) => system.after(delayMs, () => (run(), world.drain()));
-    const host = { atStart, store, system: { ...system, after }, renew: () => undefined, isLeaving: () => false };
-    const options = {
-      host,
-      executionId,
-      attempt: 1,
-      deliverOnce: attempt.isOnce,
-      lastAttempt,
-      signal: abort.signal,
-      output: { write: () => undefined },
-    };
-    const steps = new AttemptSteps(options, () => options);
+    const log = { ...(atStart ?? { key: executionId, stored: [], mustAsk: false }), store, signal: abort.signal };
     try {
-      await steps.supervise(() => this.handler(steps, attempt, actions));
+      attempt.snooze = await this.handler(log, attempt, actions);
     } catch (error) {
       return { outcome: "failed", error: String(error) };
     }
-    const snooze = (attempt.snooze = steps.suspension?.snooze);
+    const { snooze } = attempt;
     return snooze === undefined ? { outcome: "completed", warning: warningOf(token) || undefined } : { outcome: "snoozed", snooze };
   }
 
-  private async handler({ step, sleep }: AttemptSteps, attempt: LedgerAttempt, actions: readonly Action[]): Promise<void> {
-    const {
-      around,
-      programs: { ledger },
-    } = this;
+  /** Returns the sleep at which the attempt ends, if there is one. */
+  private async handler(log: PlainLog, attempt: LedgerAttempt, actions: readonly Action[]): Promise<Snooze | undefined> {
+    const { around, programs } = this;
     const { world } = around;
-    const passed = (name: string, outcome: string): void => around.guard(() => ledger.passed(attempt, name, outcome));
-    const caught: string[] = [];
-    const run = async (name: string, failRate = 0.1): Promise<void> => {
-      const value = await step(name, ({ key }) => {
-        around.guard(() => ledger.called(attempt, name, key));
-        for (const failed of caught.splice(0)) passed(failed, "failure");
-        return this.work(attempt, failRate);
-      });
-      passed(name, JSON.stringify(value));
+    const passed = (name: string, outcome: string): void => around.guard(() => programs.ledger.passed(attempt, name, outcome));
+    let room: Promise<void> | undefined;
+    const needRoom = (): Promise<void> | undefined => (log.mustAsk ? (room ??= log.store(undefined)) : undefined);
+    const begin = async (name: string, isCaught: boolean): Promise<StepRecord> => {
+      await needRoom();
+      log.signal.throwIfAborted();
+      around.guard(() => programs.ledger.called(attempt, name, `${log.key}:${encodeURIComponent(name)}`));
+      const step = await this.work(attempt, isCaught ? 0.6 : 0.1).then(
+        (value): StepRecord => ({ name, kind: "step", value: JSON.stringify(value), durationMs: 0 }),
+        (error: Error): StepRecord => {
+          if (!isCaught) throw error;
+          return { name, kind: "failure", value: JSON.stringify({ message: error.message }), durationMs: 0 };
+        },
+      );
+      await log.store(step);
+      return step;
+    };
+    const run = async (name: string, isCaught = false): Promise<void> => {
+      const { kind, value } = log.stored.find((each) => each.name === name) ?? (await begin(name, isCaught));
+      passed(name, kind === "step" ? value : kind);
     };
     for (const [i, action] of actions.entries()) {
       const name = `${action} ${i}`;
-      if (action === "step") await run(name);
-      else if (action === "parallel") await Promise.all([run(`${name}a`), run(`${name}b`).then(() => run(`${name}c`))]);
-      else if (action === "caught") await run(name, 0.6).catch(() => caught.push(name));
+      if (action === "step" || action === "caught") await run(name, action === "caught");
+      else if (action === "parallel") {
+        const branches = await Promise.allSettled([run(`${name}a`), run(`${name}b`).then(() => run(`${name}c`))]);
+        for (const branch of branches) if (branch.status === "rejected") throw branch.reason;
+      } else if (log.stored.some((each) => each.name === name)) passed(name, "sleep");
       else {
-        const ms = Math.round(world.between(0, this.programs.isCalm ? 100 : 4_000));
-        await sleep(name, action === "sleep" ? ms : new Date(world.wallMs + ms));
-        for (const failed of caught.splice(0)) passed(failed, "failure");
-        passed(name, "sleep");
+        await needRoom();
+        const ms = Math.round(world.between(0, programs.isCalm ? 100 : 4_000));
+        return action === "sleep" ? { name, forMs: ms } : { name, untilMs: Math.trunc(world.wallMs + ms) };
       }
     }
+    return undefined;
   }
 
   /** The body of a simulated step. It ignores the abort signal, and returns a different value in each attempt. */

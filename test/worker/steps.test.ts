@@ -10,18 +10,28 @@ import { handlerExecutor, type Handler } from "../../src/worker/plugin.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import { allRefused, type StoreVerdicts } from "../../src/handler/step-batches.ts";
 import { runnerWith, settled, startBatch, type Start } from "./fixtures.ts";
-import { PROMOTION } from "../../src/definition/workflows.ts";
+import { PROMOTION, type WorkflowAtStart, type WorkflowNews } from "../../src/definition/workflows.ts";
 import { GiveUp } from "../../src/handler/errors.ts";
 
 const vault = new Vault();
 vault.take(["k".repeat(43)]);
 
+const retry = { maxAttempts: 3, backoff: "fixed", initialMs: 1_000, maxMs: 1_000, multiplier: 1, jitter: 0 } as const;
+const WORKFLOW: WorkflowAtStart = { retry, timeoutMs: 60_000, waits: [], failures: 0 };
+
+/** What the cluster answers to each run's first write. */
+function newsFor(writes: readonly StepWrite[], more: Partial<WorkflowNews> = {}): StoreVerdicts {
+  return writes.map(({ step }, at) => {
+    const outcomes = step?.kind === "step" || step?.kind === "failure" ? [{ name: step.name, kind: step.kind }] : [];
+    return { at, from: 0, count: outcomes.length, outcomes, ...more };
+  });
+}
+
 function running(handler: Handler, details: Start["details"] = {}, count = 1) {
   const { runner, system, rows, log } = runnerWith([handlerExecutor("job", handler)], 100, vault);
   const sent: ({ writes: readonly StepWrite[] } & PromiseWithResolvers<StoreVerdicts>)[] = [];
   log.storeSteps = (writes) => {
-    // As under a hold at state version 7.
-    if (writes.every(({ step }) => step === PROMOTION)) return Promise.resolve([]);
+    if (writes.every(({ step }) => step === PROMOTION)) return Promise.resolve(newsFor(writes, { workflow: WORKFLOW }));
     const answer = Promise.withResolvers<StoreVerdicts>();
     sent.push({ writes, ...answer });
     return answer.promise;
@@ -40,7 +50,7 @@ test("steps of one turn share a write, which is repeated through a failover", as
   await outcomes();
   sent[0]?.reject(new Error("no leader"));
   assert.deepEqual([await outcomes(100), sent.map(({ writes }) => writes.length)], [[], [2, 2]]);
-  sent[1]?.resolve(allRefused([0]));
+  sent[1]?.resolve([...allRefused([0]), ...newsFor(sent[1].writes).slice(1)]);
   assert.deepEqual((await outcomes()).sort(), ["cancelled", "completed"]);
 });
 
@@ -90,13 +100,15 @@ test("a step that a shutdown cuts off isn't stored, and a handler that swallows 
 test("a suspended handler is garbage collected, even if its context is kept", async () => {
   const kept: unknown[] = [];
   let local: WeakRef<object> | undefined;
-  const { runner, outcomes } = running(async (context) => {
+  const { runner, sent, outcomes } = running(async (context) => {
     const value = {};
     local = new WeakRef(value);
     kept.push(context);
     await context.sleep("rest", "3d");
     return value;
   });
+  await outcomes();
+  sent[0]?.resolve(newsFor(sent[0].writes));
   assert.deepEqual([await outcomes(), runner.isBusy], [["snoozed"], false]);
   setFlagsFromString("--expose-gc");
   (runInNewContext("gc") as () => void)();

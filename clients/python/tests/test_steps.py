@@ -1,4 +1,4 @@
-"""Steps and sleep within one attempt. A list stands in for a cluster at state version 7, which has only plain steps."""
+"""Steps and sleep within one attempt. A list stands in for a cluster that makes the run a workflow."""
 
 import asyncio
 import json
@@ -18,17 +18,23 @@ from pawl._step_errors import error_text
 logging.getLogger("pawl").setLevel(logging.CRITICAL)
 
 
-def run(handler, **more):
-    """Returns the names that were stored, with "!" after a failure's, and the attempt's result."""
-    names = []
+def run(handler, is_too_old=False, **more):
+    """Returns the names that were stored, with "!" after a failure's and "~" after a sleep's, and the attempt's result."""
+    names, log = [], list(more.get("steps", []))
+    retry = {"max_attempts": 1, "backoff": "fixed", "initial_ms": 0, "max_ms": 0, "multiplier": 1, "jitter": 0}
 
     def store(step, answered):
-        if "kind" not in step:
+        if step.get("kind") == "sleep":
+            names.append(step["name"] + "~")
+        elif "name" in step and "kind" not in step:
             names.append(step["name"] + "!" * step.get("failed", False))
-        answered(None)
+            log.append({"name": step["name"], "kind": "failure" if step.get("failed") else "step"})
+        seen = step.get("seen", 0)
+        promoted = {"retry": retry, "waits": [], "failures": 0, "timeout_ms": 600_000}
+        answered(None, None if is_too_old else {"from": seen, "count": len(log), "outcomes": log[seen:], "promoted": promoted})
 
     sent = {"token": "1", "type": "t", "payload": None, "job_id": "j", "execution_id": "e", "attempt": 1, "scheduled_at": "", **more}
-    attempt = pawl.Attempt({**sent, "timeout_ms": 600_000}, store=SimpleNamespace(store=store))
+    attempt = pawl.Attempt({**sent, "timeout_ms": 600_000}, store=SimpleNamespace(store=store, store_together=lambda writes: [store(*each) for each in writes]))
     if is_async(handler):
         return names, json.loads(asyncio.run(await_handler(handler, attempt)).text)
     return names, json.loads(call_handler(handler, attempt, threading.current_thread()).text)
@@ -72,9 +78,9 @@ class StepsTest(unittest.TestCase):
 
     def test_neither_a_sleep_nor_a_mistake_can_be_swallowed(self):
         cases = [
-            (lambda each: each.sleep("a", "3d"), "retry_after", "^259200000ms$"),
-            (lambda each: each.sleep("a", -1), "retry_after", "^0ms$"),
-            (lambda each: each.sleep("a", datetime(2030, 1, 1, tzinfo=timezone.utc)), "until", "^2030-01-01T00:00:00.000Z$"),
+            (lambda each: each.sleep("a", "3d"), "outcome", "^snoozed$"),
+            (lambda each: each.sleep("a", -1), "outcome", "^snoozed$"),
+            (lambda each: each.sleep("a", datetime(2030, 1, 1, tzinfo=timezone.utc)), "outcome", "^snoozed$"),
             (lambda each: each.sleep("a", datetime(2030, 1, 1)), "error", 'sleep "a".* no time zone'),
             (lambda each: each.sleep("a", float("nan")), "error", 'sleep "a": duration'),
             (lambda each: [each.step("a", int) for _ in "12"], "error", 'step "a" is used twice'),
@@ -110,29 +116,14 @@ class StepsTest(unittest.TestCase):
             names, result = run(handler)
             self.assertEqual((names, text in result["error"]), ([], True))
 
-    def test_each_try_takes_an_attempt_and_the_last_failure_is_stored_only_if_the_handler_goes_on(self):
-        def in_thread(each):
-            with suppress(pawl.StepError):
-                each.step("a", fails)
-            each.step("b", int)
-
+    def test_no_step_runs_against_a_server_that_is_too_old(self):
         async def on_loop(each):
-            with suppress(pawl.StepError):
-                await each.step_async("a", fails)
-            await each.step_async("b", int)
+            await each.step_async("a", self.fail)
 
-        for handler in in_thread, on_loop:
-            names, result = run(handler)
-            self.assertEqual((names, result["error"], result.get("retry")), ([], "OSError: declined", None))
-            self.assertEqual(run(handler, last_attempt="unless_step")[0], ["a!", "b"])
-        names, result = run(lambda each: each.step("a", fails), last_attempt="unless_step")
-        self.assertEqual((names, result["retry"]), ([], False))
-
-    def test_an_at_most_once_job_never_repeats_a_step_that_failed_beside_a_sleep(self):
-        async def handler(each):
-            await asyncio.gather(each.step_async("a", lambda: slowly(fails)), each.sleep_async("nap", 1), return_exceptions=True)
-
-        self.assertEqual([run(handler, at_most_once=once)[0] for once in (True, False)], [["a!"], []])
+        for handler in lambda each: each.step("a", self.fail), on_loop:
+            names, result = run(handler, is_too_old=True)
+            self.assertEqual((names, result.get("retry")), ([], None))
+            self.assertRegex(result["error"], "upgrade the members first$")
 
     def test_a_sleep_lets_steps_finish_before_a_task_group_can_cancel_them(self):
         async def handler(each):
@@ -144,7 +135,7 @@ class StepsTest(unittest.TestCase):
                 step.cancel()
 
         names, result = run(handler)
-        self.assertEqual((names, result["sleep"]), (["a"], "one"))
+        self.assertEqual((sorted(names), result["outcome"]), (["a", "one~", "two~"], "snoozed"))
 
     def test_a_stop_keeps_finished_work_but_no_failure(self):
         for work, stored in (int, ["a"]), (fails, []):
@@ -174,7 +165,7 @@ class StepsTest(unittest.TestCase):
             await asyncio.gather(each.sleep_async("nap", "3d"), notify())
 
         names, result = run(handler)
-        self.assertEqual((names, result["sleep"]), (["a", "b"], "nap"))
+        self.assertEqual((sorted(names), result["outcome"]), (["a", "b", "nap~"], "snoozed"))
 
     def test_a_failed_step_that_nobody_awaited_fails_the_attempt(self):
         for work in fails, lambda: slowly(fails):
@@ -182,7 +173,7 @@ class StepsTest(unittest.TestCase):
                 asyncio.create_task(each.step_async("a", work))
                 await each.step_async("b", lambda: asyncio.sleep(0.02))
 
-            self.assertRegex(run(handler, last_attempt="always")[1].get("error", ""), "declined")
+            self.assertRegex(run(handler)[1].get("error", ""), "declined")
 
 
 def stored(*steps):
@@ -239,7 +230,7 @@ class ReplayTest(unittest.TestCase):
             return handler
 
         self.assertIn('step "charge" was never awaited', run(forgets)[1]["warning"])
-        self.assertIn('step "mail" failed in a thread', run(in_pool(id), last_attempt="always")[1]["warning"])
-        self.assertNotIn("warning", run(in_pool(lambda future: future.result()), last_attempt="always")[1])
+        self.assertIn('step "mail" failed in a thread', run(in_pool(id))[1]["warning"])
+        self.assertNotIn("warning", run(in_pool(lambda future: future.result()))[1])
         self.assertIn('without reaching the stored step "refund"', run(id, steps=stored(("refund", "step", "")))[1]["warning"])
         self.assertIsInstance(create_autospec(pawl.Attempt).step_async, AsyncMock)

@@ -26,6 +26,22 @@ def attempt(token, **more):
             "scheduled_at": "2030-01-01T00:00:00.000Z", "timeout_ms": 600_000, **more}
 
 
+RETRY = {"max_attempts": 1, "backoff": "fixed", "initial_ms": 0, "max_ms": 0, "multiplier": 1, "jitter": 0}
+PROMOTED = {"from": 0, "count": 0, "outcomes": [], "promoted": {"retry": RETRY, "waits": [], "failures": 0, "timeout_ms": 600_000}}
+
+
+def verdict_on(step, logs):
+    """Stores the step in its run's log, and answers as Pawl does."""
+    log = logs.setdefault(step["token"], [])
+    if step.get("kind") == "stray":
+        return {"stored": True, "news": PROMOTED}
+    if "seen" not in step:
+        return {"stored": True}
+    if "name" in step and "kind" not in step:
+        log.append({"name": step["name"], "kind": "failure" if step.get("failed") else "step"})
+    return {"stored": True, "news": {"from": step["seen"], "count": len(log), "outcomes": log[step["seen"] :]}}
+
+
 class LightTypesTest(unittest.TestCase):
     def test_only_short_handlers_that_hardly_compute_are_light(self):
         for seconds, processor, expected in ((0.02, 0.001, ["t"]), (0.02, 0.02, []), (0.3, 0.001, [])):
@@ -53,7 +69,7 @@ class WorkerTest(unittest.TestCase):
         """The worker's waiting calls get `answers`, and what is put into `self.answers` later."""
         self.answers, self.results, self.polls, self.errors = SimpleQueue(), {}, [], []
         # A late call from an earlier worker must not take this worker's answers.
-        waiting, sent = self.answers, []
+        waiting, sent, logs = self.answers, [], {}
         for answer in answers:
             self.answers.put(answer)
 
@@ -65,7 +81,7 @@ class WorkerTest(unittest.TestCase):
                 return refusal
             self.results.update((result["token"], result) for result in body.get("results", []))
             answer = {"attempts": [], "cancel": [], "leave": body["leaving"] and not body["running"]}
-            answer["steps"] = [{"stored": True} for _ in body.get("steps", [])]
+            answer["steps"] = [verdict_on(step, logs) for step in body.get("steps", [])]
             if body.get("limit") != 0:
                 self.polls.append(body)
                 # A worker that pauses hangs up its poll. Like Pawl, send again the attempts that it hasn't seen.
@@ -249,14 +265,15 @@ class WorkerTest(unittest.TestCase):
                 calls.append((len(body["steps"]), len(json.dumps(body))))
 
         sent = [attempt(token, payload=50_000 if token < 4 else 1) for token in range(1, 101)]
-        # The request to become a workflow gets its answer at once, as from a state of version 7.
+        # The request to become a workflow gets its answer at once.
         store = pawl._ledger.Ledger.store
-        plainly = lambda ledger, step, answered: answered(None) if step.get("kind") == "stray" else store(ledger, step, answered)
-        with mock.patch("pawl._ledger.Ledger.tick"), mock.patch("pawl._ledger.Ledger.store", plainly):
+        at_once = lambda ledger, step, answered: answered(None, PROMOTED) if step.get("kind") == "stray" else store(ledger, step, answered)
+        with mock.patch("pawl._ledger.Ledger.tick"), mock.patch("pawl._ledger.Ledger.store", at_once):
             self.start(handler, {"attempts": sent}, refuse=hold, concurrency=100)
             self.outcomes(100)
         counts, sizes = zip(*calls)
-        self.assertEqual((sum(counts), max(counts), max(sizes) < 2**20, len(calls) < 10), (2000, 1000, True, True))
+        most = pawl._ledger.REPORTS_MAX_KEYS // pawl._ledger.WORKFLOW_STEP_KEYS
+        self.assertEqual((sum(counts), max(counts), max(sizes) < 2**20, len(calls) < 10), (2000, most, True, True))
 
     def test_a_slow_step_is_named_without_a_heartbeat(self):
         reports = []

@@ -103,8 +103,7 @@ export function stepsAtStart(state: State, slot: number): StepsAtStart | undefin
 
 export function workflowAtStart(state: State, slot: number, log: StepLog): WorkflowAtStart {
   const { retry, timeoutMs } = state.classOfLive(slot);
-  const own = { retry, timeoutMs, waits: waitsAtStart(state, log), canStop: true };
-  if (!supports(state, "oneSetOfRules")) return own;
+  const own = { retry, timeoutMs, waits: waitsAtStart(state, log) };
   const failures = Math.max(0, countedAttempts(state, slot) - 1);
   const mustReplay = failures > 0 || log.extras?.hasThrown === true;
   return { ...own, failures, ...(mustReplay && { mustReplay }), ...(isPromoted(state.live.abilitiesOf(slot)) && { isPromoted: true }) };

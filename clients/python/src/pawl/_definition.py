@@ -174,7 +174,7 @@ class JobDefinition(Generic[P, R]):
             if self._is_workflow:
                 if "workflow" not in attempt._sent:
                     raise RuntimeError("this worker hasn't declared the job as a workflow")
-                attempt._open_steps().has_entered = True
+                attempt._open_steps()
             if self._stops_on_failure:
                 attempt._workflow("stop_on_failure").stop_on_failure()
             return run(*(payload, attempt)[: len(self._parameters)])

@@ -203,8 +203,8 @@ async def await_handler(handler: Handler, attempt: Attempt, caught: Caught = (Ba
 
 def _report(attempt: Attempt, result: object, error: BaseException | None, decided: dict[str, Any] | None) -> Report:
     if (steps := attempt._steps) is not None:
-        if decided is None:
-            error = steps.unstored_error if steps.unstored_error is not None else steps.unawaited_error() if error is None else error
+        if decided is None and error is None:
+            error = steps.unawaited_error()
         if error is not None and (decided or {}).get("outcome") != "snoozed" and not (isinstance(error, Retry) and not error._counts):
             steps.blame(error)
     if decided is not None:

@@ -27,9 +27,8 @@ from ._held_calls import HeldCalls
 from ._job import Duration, instant
 from ._log import log
 from ._parking import Activity, Parking, canceller, current_branch
-from ._plain_log import PLAIN_POLICY, PlainLog
 from ._step_errors import error_text, step_error
-from ._step_policy import WAIT_MAX_MS, Policy, milliseconds
+from ._step_policy import TIMEOUT_MAX_MS, WAIT_MAX_MS, Policy, milliseconds
 from ._steps import AttemptOver, Flight, StepOwner, Steps, StepStore, _Signal, enclosing, stored_steps, takes_key
 from ._turns import until_loop_idle
 from ._values import decode
@@ -48,6 +47,9 @@ QUIET_SECONDS = 0.05
 REPLAY_SECONDS = 10.0
 NEAR_DEADLINE_SECONDS = 60.0
 UNASKED_RETRIES_MAX = 3
+SERVER_TOO_OLD = "steps need a server with Pawl 0.8.0 or later; upgrade the members first"
+#: Stands in for the job's policy until Pawl has sent it. No step begins before that.
+UNKNOWN_POLICY = Policy({"max_attempts": 1, "backoff": "fixed", "initial_ms": 0, "max_ms": 0, "multiplier": 1, "jitter": 0}, TIMEOUT_MAX_MS)
 REASON_MAX_CHARS = 512
 
 BLOCKED_NOTE = "the handler was suspended behind a lock or queue, and goes on only when a wait ends; take locks inside a step"
@@ -104,7 +106,7 @@ class WorkflowSteps(Steps):
         workflow, now = sent.get("workflow") or sent.get("promoted") or {}, time.monotonic()
         if "workflow" in sent:
             self._stored = stored_steps({"steps": workflow["outcomes"]})
-        self._job = PLAIN_POLICY
+        self._job = UNKNOWN_POLICY
         self._waits: dict[Label, dict[str, Any]] = {}
         for wait in workflow.get("waits", ()):
             due_at = now + wait.get("in_ms", WAIT_MAX_MS) / 1000
@@ -142,20 +144,16 @@ class WorkflowSteps(Steps):
         #: These count the calls and outcomes, and how often the reactions in threads were let go.
         self._activity = self._releases = 0
         self._promotion: _Signal | None = None
-        self._plain: PlainLog | None = None
-        #: With the protocol of plain steps, the error of a step that gets another try in the next attempt.
-        self.unstored_error: BaseException | None = None
-        #: The handler of a declared workflow has begun.
-        self.has_entered = False
         self._last_attempt: str | None = "always" if attempt._is_at_most_once else sent.get("last_attempt")
-        #: Whether Pawl's state has version 8, which makes a retry safe, and knows of resting families and stopped children.
-        self._is_current = False
         if workflow:
             self._adopt(workflow, sent["timeout_ms"])
 
     def _adopt(self, workflow: dict[str, Any], timeout_ms: int) -> None:
-        self._job, self._is_current = Policy(workflow["retry"], timeout_ms), "failures" in workflow
-        if self._is_current and (attempts := workflow["retry"]["max_attempts"]) > 1 and not self._attempt._is_at_most_once:
+        if "failures" not in workflow:
+            self._ending = self._ending or {"error": SERVER_TOO_OLD}
+            return
+        self._job = Policy(workflow["retry"], timeout_ms)
+        if (attempts := workflow["retry"]["max_attempts"]) > 1 and not self._attempt._is_at_most_once:
             self._last_attempt = "unless_step" if workflow["failures"] + 1 >= attempts else None
         self._held.unasked = self._calls.unasked_work() if workflow.get("must_replay") else set()
 
@@ -169,8 +167,8 @@ class WorkflowSteps(Steps):
             if self._held.unasked is not None:
                 return
             if not (news := self._promotion.news):
-                self._plain, self._held.unasked = PlainLog(), set()
-                return
+                self._ending = self._ending or {"error": SERVER_TOO_OLD}
+                raise AttemptOver(SERVER_TOO_OLD)
             self._adopt(news["promoted"], news["promoted"]["timeout_ms"])
             self._hear(news)
             self._renew_deadline()
@@ -182,7 +180,7 @@ class WorkflowSteps(Steps):
 
     def is_final(self, error: BaseException) -> bool:
         """A retry would only replay a stored failure."""
-        return (self.has_entered and not self._is_current) or (error is not self.unstored_error and self.fault_of(error) is not None)
+        return self.fault_of(error) is not None
 
     def _failed(self, error: Exception, name: str, blocks: bool) -> Exception:
         with self._lock:
@@ -360,7 +358,7 @@ class WorkflowSteps(Steps):
             has_children = any(kind == "call" for kind, _ in [*self._stored, *self._waits])
         if any(label[0] == "step" and label not in self._held.waiting for label in begun):
             return False
-        while has_children and self._is_current and self._is_family_at_work is None:
+        while has_children and self._is_family_at_work is None:
             seen = self._activity
             is_at_work = (await self._sync({}, blocks)).get("family_at_work", False)
             if not blocks:
@@ -384,7 +382,6 @@ class WorkflowSteps(Steps):
                 with self._lock:
                     self._unwind()
             self._releases = max(self._releases, releases + 1)
-            await self._store_plain_failures(blocks=True)
         await begin()
         with self._lock:
             return self._stored.get(label) or (self._drop(True) if label in self._calls.stopped else self._unwind())
@@ -405,8 +402,6 @@ class WorkflowSteps(Steps):
             if is_reaction or not self._held.is_free(label):
                 self._notify()
                 await self._held.wait(label, is_reaction)
-            if is_reaction:
-                await self._store_plain_failures(blocks=False)
             if label not in self._stored:
                 await begin()
 
@@ -444,7 +439,7 @@ class WorkflowSteps(Steps):
             for each in self._running_tries() if who == "handler" else ():
                 if each.name == label[1] and each.task is not None:
                     each.task.cancel()
-        elif label[0] == "call" and who == "handler" and self._is_current:
+        elif label[0] == "call" and who == "handler":
             self._held.cancelled.add(label)
             self._spawn(partial(self._stop_child, label))
 
@@ -513,7 +508,7 @@ class WorkflowSteps(Steps):
                     timer.cancel()
             with self._flying(Flight("room")):
                 await self._have_room(blocks)
-            self._is_handed_back = self._is_handed_back or (self._plain is None and getattr(self._store, "is_leaving", False))
+            self._is_handed_back = self._is_handed_back or getattr(self._store, "is_leaving", False)
             before = self._waits.get(label, {})
             if label in self._held.cancelled and not self._ending:
                 with self._flying(own := _Try(name, policy)):
@@ -523,8 +518,6 @@ class WorkflowSteps(Steps):
                 return
             if self._ending or self._is_handed_back or (self._attempt._has_returned and before):
                 return
-            if self._plain is not None and self._last_attempt is not None:
-                policy = policy.but({"attempts": 1}, None)
             is_last = self._attempt._is_at_most_once or before.get("tries", 0) + 1 >= policy.retry["max_attempts"]
             with self._flying(own := _Try(name, policy, is_last)):
                 if label in self._calls.stopped:
@@ -535,7 +528,7 @@ class WorkflowSteps(Steps):
 
     async def _try_once(self, own: _Try, run: Callable[..., Any], output: Any, blocks: bool) -> None:
         self._renew_deadline()
-        if self._plain is None and own.timeout_at > self._covered_until + SLACK_SECONDS:
+        if own.timeout_at > self._covered_until + SLACK_SECONDS:
             self._send(self._sync_fields())
         outside, error = enclosing.set(own), None
         self.running[own] = own.name, time.monotonic()
@@ -586,8 +579,6 @@ class WorkflowSteps(Steps):
         is_unwanted = ("step", own.name) in self._calls.stopped or ("step", own.name) in self._held.cancelled
         if for_ms is None or self._attempt._is_at_most_once or is_unwanted:
             return {"value": error_text(error, max(1, tries), is_unknown), "failed": True}
-        if self._plain is not None:
-            self._plain.errors[own.name], for_ms = error, WAIT_MAX_MS
         backoff = {"kind": "retry", "tries": tries, "unknown": is_unknown, "for_ms": for_ms}
         self._waits["step", own.name] = {**backoff, "due_at": time.monotonic() + for_ms / 1000}
         stored = json.loads(error_text(error))
@@ -605,8 +596,6 @@ class WorkflowSteps(Steps):
             return self._tries[0].timeout_at if self._tries else None
 
     def _renew_deadline(self) -> None:
-        if self._plain is not None:
-            return
         if (end := self._last_timeout()) is None:
             self._attempt._extend(time.monotonic() + self._job.timeout_ms / 1000, 0)
         else:
@@ -620,11 +609,11 @@ class WorkflowSteps(Steps):
         """Python can't stop a thread. So a try that outlasts its timeout by far is stored as failed, and another attempt takes over."""
         with self._lock:
             # The handler may be waiting for a thread that a wait has unwound.
-            if self._unwound and not (self._plain or self._flights or self._ending or self._attempt._has_returned) and now >= self._attempt.deadline:
+            if self._unwound and not (self._flights or self._ending or self._attempt._has_returned) and now >= self._attempt.deadline:
                 self._ending = self._suspension(BUSY_NOTE)
                 return self._ending
             tries = self._running_tries()
-            if not tries or self._watcher or self._plain or any(now < each.timeout_at + OVERRUN_SECONDS for each in tries):
+            if not tries or self._watcher or any(now < each.timeout_at + OVERRUN_SECONDS for each in tries):
                 return None
             for each in tries:
                 each.is_running = False
@@ -642,14 +631,11 @@ class WorkflowSteps(Steps):
 
     async def _sync(self, write: dict[str, Any], blocks: bool) -> dict[str, Any]:
         """Sends a write, takes in the outcomes that come back, and returns the last news."""
-        if self._plain is not None:
-            await self._sync_plainly(self._plain, write, blocks)
-            return {}
         while True:
             await (answer := self._send({**write, **self._sync_fields()})).wait(blocks)
             self._attempt.raise_if_cancelled()
-            if "value" in write and "kind" not in write:
-                self._regain_retries()
+            if "value" in write and "kind" not in write and self._last_attempt == "unless_step":
+                self._last_attempt = None
             news, write = answer.news, {}
             # A write that shares a request may get no news.
             if news and self._hear(news):
@@ -663,33 +649,6 @@ class WorkflowSteps(Steps):
             for outcome in news["outcomes"][len(self._stored) - news["from"] :]:
                 self._add_outcome(outcome)
             return bool(len(self._stored) >= news["count"])
-
-    def _regain_retries(self) -> None:
-        if self._last_attempt == "unless_step":
-            self._last_attempt = None
-
-    async def _sync_plainly(self, plain: PlainLog, write: dict[str, Any], blocks: bool) -> None:
-        if write.get("kind") == "sleep":
-            plain.sleeps.append(write)
-        if "kind" in write or not write:
-            return
-        record = {name: value for name, value in write.items() if name != "after"}
-        if write.get("failed"):
-            plain.errors.pop(write["name"], None)
-            plain.failures.append(record)
-        else:
-            await self._send(record).wait(blocks)
-            self._attempt.raise_if_cancelled()
-            self._regain_retries()
-        with self._lock:
-            self._add_outcome({"name": write["name"], "kind": "failure" if write.get("failed") else "step"})
-
-    async def _store_plain_failures(self, blocks: bool) -> None:
-        while self._plain is not None and self._plain.failures:
-            with self._flying(Flight("a failure")):
-                await self._send(self._plain.failures.pop(0)).wait(blocks)
-            self._attempt.raise_if_cancelled()
-            self._regain_retries()
 
     def _add_outcome(self, outcome: dict[str, Any]) -> None:
         label = ("step" if outcome["kind"] == "failure" else outcome["kind"], outcome["name"])
@@ -823,15 +782,7 @@ class WorkflowSteps(Steps):
         ending = self._ending or (self._suspension(self._calls.mismatch()) if self._unwound and not has_failed else None)
         if ending is None and error is None and self._held.unasked:
             return {"error": self._replay_problem(), "retry": False}
-        return self._end_plainly(self._plain) if self._plain is not None and "seen" in (ending or {}) else ending
-
-    def _end_plainly(self, plain: PlainLog) -> dict[str, Any] | None:
-        for name, error in plain.errors.items():
-            self._faults[id(error)], self.unstored_error = (error, name), error
-            return None
-        for failure in plain.failures:
-            self._send(failure)
-        return plain.snooze()
+        return ending
 
 
 def _deadline(wake: Duration | datetime, field: str = "duration") -> dict[str, int]:
