@@ -91,14 +91,17 @@ test("a receiver that reads nothing makes the sender wait at its bound, while co
   await a.watch.until(() => upCount(a, "b") === 1);
   await opened(a);
   const [slow, onward] = sockets.slice(4) as [Socket, Socket];
-  slow.unpipe().pause();
   let sent = 0;
-  let turns = 0;
-  await eventually(() => {
-    while (a.links.send("b", "snapshot", ["chunk", sent, chunk])) sent++;
-    assert.ok(outbound(a, "b", "snapshot").queuedBytes <= limits.snapshotQueueMaxBytes);
-    return ++turns === 500;
-  });
+  const stallAndFill = (): Promise<void> => {
+    slow.unpipe().pause();
+    let turns = 0;
+    return eventually(() => {
+      while (a.links.send("b", "snapshot", ["chunk", sent, chunk])) sent++;
+      assert.ok(outbound(a, "b", "snapshot").queuedBytes <= limits.snapshotQueueMaxBytes);
+      return ++turns === 500;
+    });
+  };
+  await stallAndFill();
   // What is neither queued nor in the window is in buffers of the operating system.
   assert.ok(sent >= 3 && sent <= (limits.linkWindowBytes + limits.snapshotQueueMaxBytes) / MIB + 12, `${sent} chunks were taken`);
   assert.equal(a.links.send("b", "bulk", ["entries", chunk]), true);
@@ -108,8 +111,8 @@ test("a receiver that reads nothing makes the sender wait at its bound, while co
   slow.pipe(onward);
   await a.watch.until(() => drainedCount(a) > before);
   await b.watch.until(() => frames(b, "snapshot").length === sent);
-  // Who waits for room is told of it over a connection that breaks meanwhile (O4).
-  while (a.links.send("b", "snapshot", ["more", chunk]));
+  // Who waits for room is told of it over a connection that breaks meanwhile (O4). With an open window, room could come before the break.
+  await stallAndFill();
   slow.destroy();
   const waited = drainedCount(a);
   await eventually(() => outbound(a, "b", "snapshot").state === "waiting");
