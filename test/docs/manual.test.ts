@@ -156,7 +156,8 @@ test("the limits that one request can break are refused as the manual says", asy
 test("the fields of a job are those that the API takes", () => {
   const named = firstCells(pageAt("docs/job-fields.md")).flatMap((cell) => cell.replace(/\.\w+/, "").split(/, | or /))
     .filter((cell, at, all) => cell !== "Field" && all.indexOf(cell) === at);
-  assert.deepEqual(named.filter((name) => !/^-+$/.test(name)).sort(), Object.keys(newJob.properties).sort());
+  const listed = Object.entries(newJob.properties).flatMap(([name, schema]) => ("deprecated" in schema ? [] : name));
+  assert.deepEqual(named.filter((name) => !/^-+$/.test(name)).sort(), listed.sort());
 });
 
 test("every setting, variable and code that the manual names exists", () => {
