@@ -12,7 +12,7 @@ const schedules = [{ job: bill, every: "1h" }];
 const BILL = "default:bill:system";
 
 function health({ cluster, pawl }: Application, code: string): string {
-  const waits = waitFacts(cluster.state, (onNoNode) => cluster["leadership"]?.waits(onNoNode) ?? {});
+  const waits = waitFacts(cluster.state, (onNoNode) => cluster["leadership"]?.waits({ onNoNode }) ?? {});
   const findings = judgeHealth({ ...stateFacts(cluster.state), ...waits, nowMs: pawl.now().getTime(), hasMajority: true, members: [] });
   return findings.flatMap((each) => (each.code === code ? `${each.text}: ${each.command}` : [])).join();
 }
