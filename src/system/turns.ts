@@ -63,7 +63,8 @@ export class CallerWindows {
   }
 
   async run<T>(caller: number, work: () => Promise<T>): Promise<T> {
-    const window = this.callers.getOrInsertComputed(caller, () => ({ open: 0, waiting: [] }));
+    const window = this.callers.get(caller) ?? { open: 0, waiting: [] };
+    this.callers.set(caller, window);
     if (++window.open > this.size) await new Promise<void>((resolve) => window.waiting.push(resolve));
     try {
       return await work();
