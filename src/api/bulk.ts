@@ -41,7 +41,7 @@ import { linesWithoutTraces } from "./job-input/traces.ts";
 import { BatchStream } from "./responses/list-json.ts";
 import { mayReplace } from "../jobs/bulk.ts";
 import { toNodeTime, type ToNodeTime } from "./job-input/caller-clock.ts";
-import { reasonField } from "../protocol/error-reasons.ts";
+import { presentCodedError } from "./responses/coded-errors.ts";
 
 export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   const window = new BulkWindow(system);
@@ -268,7 +268,7 @@ class ListOfJobs {
     this.parts.body.stop();
     if (failure === undefined) this.failure = error;
     else if (failure instanceof PawlError && error instanceof PawlError && error.outcome === "unknown") {
-      this.failure = new PawlError(failure.code, failure.message, { outcome: "unknown", cause: failure });
+      this.failure = new PawlError(failure.code, failure.message, { outcome: "unknown", reason: failure.reason, cause: failure });
     }
   }
 
@@ -286,6 +286,5 @@ class ListOfJobs {
 function lastWord(failure: PawlError | undefined, isWhole: boolean, linesMax: number): object {
   const limit = `a request is limited to ${linesMax} lines and ${limits.bulkBodyMaxBytes} bytes; resume from the cursor`;
   if (failure === undefined) return isWhole ? { done: true } : { limit };
-  const { code, message, outcome } = failure;
-  return { error: { code, message, outcome, ...reasonField(failure) } };
+  return { error: { ...presentCodedError(failure), outcome: failure.outcome } };
 }

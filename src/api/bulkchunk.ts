@@ -4,8 +4,7 @@
 
 import { hash } from "node:crypto";
 import { utf8Text } from "../base/bytes.ts";
-import { PawlError } from "../base/errors.ts";
-import type { ErrorCode } from "../base/errors.ts";
+import { PawlError, type CodedError } from "../base/errors.ts";
 import type { Chunk } from "../client/ndjson.ts";
 import { Bulk, BulkWriter, type CreateMode } from "../jobs/bulk.ts";
 import { limits } from "../limits.ts";
@@ -19,19 +18,16 @@ import { parseText } from "./json.ts";
 import { checkedJobBody } from "./parse.ts";
 import { newJob } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
-import { shownRefusal } from "./responses/stored-errors.ts";
 import { presentAccepted, specInMode, type FixedTimes } from "./job-input/if-exists.ts";
-import { reasonField } from "../protocol/error-reasons.ts";
 import { asSent } from "./job-input/caller-clock.ts";
-
-/** A line that was refused; the field is told where it is known. */
-type Refusal = { readonly code: ErrorCode; readonly message: string; readonly field?: string | undefined };
+import { worded } from "../jobs/refusals.ts";
+import { presentCodedError } from "./responses/coded-errors.ts";
 
 export type ReadChunk = {
   readonly firstLine: number;
   readonly lastLine: number;
   /** By the place of the line in the chunk, from 0. */
-  readonly refusals: ReadonlyMap<number, Refusal>;
+  readonly refusals: ReadonlyMap<number, CodedError>;
   /** Places of the lines that are in the batch. */
   readonly places: readonly number[];
   /** Undefined when no line is left. */
@@ -56,7 +52,7 @@ export async function readChunk(
   const { firstLine, lastLine, bytes } = chunk;
   const tooLong = new Set(chunk.tooLong);
   const lines = linesOf(bytes);
-  const refusals = new Map<number, Refusal>();
+  const refusals = new Map<number, CodedError>();
   const places: number[] = [];
   let hasFollowers = false;
   let hasTraces = false;
@@ -137,7 +133,7 @@ export function resultsOf(read: ReadChunk, reply: BatchReply, all: boolean, mode
   // Ids are read back from the batch: as strings, they would outlive V8's young generation while the chunk waits.
   const bulk = all && batch !== undefined ? new Bulk(batch) : undefined;
   const refusals = new Map(read.refusals);
-  for (const refused of reply.refused) refusals.set(places[refused.at] ?? 0, refused);
+  for (const refused of reply.refused) refusals.set(places[refused.at] ?? 0, worded(refused));
   const found = new Map(reply.existing?.map((each) => [each.at, each]));
   let text = "";
   for (let place = 0, at = 0; place < lines; place++) {
@@ -155,7 +151,6 @@ export function resultsOf(read: ReadChunk, reply: BatchReply, all: boolean, mode
   return { text, submitted: lines - refusals.size - existing, refused: refusals.size, existing };
 }
 
-function shown({ code, message, field }: Refusal): object {
-  const reason = reasonField({ code, message });
-  return { code, message: shownRefusal(message), ...reason, ...(field === undefined ? {} : { field }), outcome: "rejected" };
+function shown(refusal: CodedError): object {
+  return { ...presentCodedError(refusal), ...(refusal.field !== undefined && { field: refusal.field }), outcome: "rejected" };
 }

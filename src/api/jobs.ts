@@ -44,6 +44,7 @@ import { jobGroupRoutes } from "./routes/job-groups.ts";
 import { scheduleSetRoutes } from "./apply/schedule-sets.ts";
 import { signalRoutes } from "./routes/signals.ts";
 import { toNodeTime } from "./job-input/caller-clock.ts";
+import { RefusalError } from "../jobs/refusals.ts";
 
 export function jobRoutes(backend: Backend, system: System): readonly Route[] {
   return [
@@ -204,7 +205,7 @@ async function submitInMode(
 ): Promise<Result> {
   writer.add(jobId, spec, hasFixedTime);
   const { indexOf, refused: [refusal], existing } = await submitBatch(backend, writer.take(), mode, origin);
-  if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: refusal.field });
+  if (refusal !== undefined) throw new RefusalError(refusal);
   const body = presentAccepted(jobId, mode, existing?.[0], indexOf(0));
   return { status: body.status === "submitted" ? 201 : 200, headers: { "pawl-applied-index": String(indexOf(0)) }, body };
 }

@@ -5,10 +5,8 @@
 // (A5) The text of an unexpected failure goes to the log, never to the caller.
 
 import { BugError, PawlError } from "../base/errors.ts";
-import type { ErrorCode, Outcome } from "../base/errors.ts";
+import type { ErrorCode, ErrorReason, Outcome } from "../base/errors.ts";
 import { limits } from "../limits.ts";
-import { shownRefusal } from "./responses/stored-errors.ts";
-import { reasonField } from "../protocol/error-reasons.ts";
 
 /** Status and title of every code; codes are part of the API, titles are for people. */
 export const problems: Readonly<Record<ErrorCode, { readonly status: number; readonly title: string }>> = {
@@ -53,7 +51,7 @@ const codeOfStatus: Readonly<Record<number, ErrorCode>> = {
 
 const RETRY_AFTER_SECONDS: Readonly<Record<number, string>> = { 429: "1", 503: "1" };
 
-export type FieldError = { readonly field: string; readonly detail: string };
+export type FieldError = { readonly field: string; readonly detail: string; readonly reason?: string | undefined };
 
 /** A refusal of input in which more than one field may be wrong: its text names them all, `field` is the first. */
 export class InputError extends PawlError {
@@ -62,7 +60,8 @@ export class InputError extends PawlError {
   constructor(code: "invalid" | "unprocessable", errors: readonly FieldError[]) {
     const shown = errors.slice(0, limits.fieldErrorsShown);
     const more = errors.length > shown.length ? "; and more" : "";
-    super(code, `${shown.map(({ detail }) => detail).join("; ")}${more}`, { field: errors[0]?.field || undefined });
+    const reason = code === "invalid" ? errors[0]?.reason : undefined;
+    super(code, `${shown.map(({ detail }) => detail).join("; ")}${more}`, { field: errors[0]?.field || undefined, reason });
     this.errors = shown;
   }
 }
@@ -73,8 +72,10 @@ export class HttpRefusal extends PawlError {
   readonly title: string;
   readonly headers: Readonly<Record<string, string>>;
 
-  constructor(status: number, code: ErrorCode, title: string, detail: string, headers: Readonly<Record<string, string>> = {}) {
-    super(code, detail);
+  constructor(
+    status: number, code: ErrorCode, title: string, detail: string, headers: Readonly<Record<string, string>> = {}, reason?: ErrorReason,
+  ) {
+    super(code, detail, { reason });
     this.status = status;
     this.title = title;
     this.headers = headers;
@@ -116,11 +117,13 @@ export function problemOf(error: unknown, isChange: boolean): ProblemAnswer {
       type: `urn:pawl:problem:${known.code}`,
       title,
       status,
-      detail: shownRefusal(known.message),
+      detail: known.message,
       code: known.code,
-      ...reasonField(known),
+      ...(known.reason === undefined ? {} : { reason: known.reason }),
       ...(known.field === undefined ? {} : { field: known.field }),
-      ...(known instanceof InputError && known.errors.length > 1 ? { errors: known.errors } : {}),
+      ...(known instanceof InputError && known.errors.length > 1
+        ? { errors: known.errors.map(({ field, detail }) => ({ field, detail })) }
+        : {}),
       ...(isChange ? { outcome: known.outcome } : {}),
     },
     headers: retryAfter === undefined ? own : { "retry-after": retryAfter, ...own },

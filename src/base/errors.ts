@@ -52,6 +52,13 @@ export type ErrorDetails = {
   readonly cause?: unknown;
 };
 
+export type CodedError = {
+  readonly code: string;
+  readonly message: string;
+  readonly reason?: string | undefined;
+  readonly field?: string | undefined;
+};
+
 export class PawlError extends Error {
   readonly code: ErrorCode;
   readonly field: string | undefined;

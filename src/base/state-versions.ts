@@ -170,6 +170,8 @@ export const introducedIn = {
   farBehind: 9,
   /** Every member's API sends the halves of a batch that was too much work for one turn. Apply doesn't change. */
   splitBatches: 9,
+  /** A refusal is stored as its name and values, and a result says what caused it. Before, both were only sentences. */
+  reasonCodes: 9,
 } as const;
 
 export type Behaviour = keyof typeof introducedIn;

@@ -9,7 +9,6 @@ import { PawlError } from "../base/errors.ts";
 import { tokenInFile } from "../config/admin-token.ts";
 import { pathFrom } from "../config/paths.ts";
 import { limits } from "../limits.ts";
-import { reasonOf } from "../protocol/error-reasons.ts";
 import { withAdvice } from "./connect/connection-advice.ts";
 import { findLogin } from "./auth/login-file.ts";
 import { allNearby, distinct, isReadable, serverVariable } from "./connect/local-clusters.ts";
@@ -123,7 +122,7 @@ export function whoseToken(error: unknown, { token, tokenFrom, loginName }: Toke
   if (error instanceof PawlError && error.code === "unavailable") {
     return new PawlError(error.code, withAdvice(error.message), { cause: error, outcome: error.outcome });
   }
-  if (!(error instanceof PawlError) || token === "" || reasonOf(error) !== "bad_token") return error;
+  if (!(error instanceof PawlError) || token === "" || error.reason !== "bad_token") return error;
   const details = { reason: error.reason, cause: error };
   if (loginName !== undefined) {
     return new PawlError(error.code, `your login as ${loginName} has expired or was ended; run \`pawl login\``, details);

@@ -3,7 +3,6 @@
 // node fail.
 
 import { PawlError } from "../base/errors.ts";
-import type { ErrorCode, Outcome } from "../base/errors.ts";
 import type { LeaderMessage, WorkerMessage } from "../dispatch/messages.ts";
 import {
   decodeGateMessage, decodeLeaderMessage, decodeWorkerMessage, encodeLeaderMessage, encodeWorkerMessage,
@@ -22,6 +21,7 @@ import type { FromWorkers, ToWorkers } from "./workers/attached.ts";
 import type { HashFrame } from "./upkeep/statehashes.ts";
 import { decodeBodyFrame, encodeBodyFrame } from "./bodies/frames.ts";
 import type { BodyFrame } from "./bodies/frames.ts";
+import { receivedAnswer, sentAnswer, type SentAnswer } from "./forwarded-answers.ts";
 
 export type Frame =
   | { readonly kind: "raft"; readonly message: Message }
@@ -45,8 +45,6 @@ export type Frame =
   | { readonly kind: "bodies"; readonly message: BodyFrame }
   | { readonly kind: "hash"; readonly message: HashFrame };
 
-type Failed = { readonly code: ErrorCode; readonly message: string; readonly outcome: Outcome; readonly field?: string | undefined };
-
 export function encodeFrame(frame: Frame): unknown[] {
   switch (frame.kind) {
     case "raft":
@@ -62,7 +60,7 @@ export function encodeFrame(frame: Frame): unknown[] {
         "a",
         frame.id.birth,
         frame.id.number,
-        JSON.stringify(frame.outcome instanceof PawlError ? { failed: failedOf(frame.outcome) } : { reply: frame.outcome }),
+        JSON.stringify(sentAnswer(frame.outcome)),
       ];
     case "worker":
       return ["w", ...encodeWorkerMessage(frame.message)];
@@ -81,10 +79,6 @@ export function encodeFrame(frame: Frame): unknown[] {
     case "hash":
       return ["h", frame.message.kind, frame.message.index, frame.message.hash];
   }
-}
-
-function failedOf(error: PawlError): Failed {
-  return { code: error.code, message: error.message, outcome: error.outcome, field: error.field };
 }
 
 /** As decodeFrame(), but undefined where a peer sent what makes no sense. */
@@ -112,7 +106,7 @@ export function decodeFrame(value: readonly unknown[]): Frame {
       return { kind: "change", id: forwardId(rest), change: { kind: "create_many", batch, by }, key, bytes: batch.length, term };
     }
     case "a":
-      return { kind: "answer", id: forwardId(rest), outcome: outcomeOf(parsed(rest[2])) };
+      return { kind: "answer", id: forwardId(rest), outcome: receivedAnswer(parsed(rest[2]) as SentAnswer) };
     case "w":
       return { kind: "worker", message: decodeWorkerMessage(rest) };
     case "l":
@@ -138,13 +132,6 @@ function ofWorker<T>(value: unknown, decode: (value: readonly unknown[]) => T): 
   const [worker, ...rest] = Array.isArray(value) ? (value as unknown[]) : [];
   if (typeof worker !== "string") throw new PawlError("invalid", "expected a worker name");
   return [worker, decode(rest)];
-}
-
-function outcomeOf(value: unknown): ChangeReply | PawlError {
-  const { reply, failed } = value as { reply?: ChangeReply; failed?: Failed };
-  if (reply) return reply;
-  if (!failed) throw new PawlError("invalid", "expected an answer with an outcome");
-  return new PawlError(failed.code, failed.message, { outcome: failed.outcome, field: failed.field });
 }
 
 function parsed(value: unknown): unknown {

@@ -9,10 +9,6 @@ import type { StepRefusal, StoreVerdict } from "./host.ts";
 /** The writes that the cluster refused, or answered with news. `at` is a write's index in its batch. */
 export type StoreVerdicts = readonly (NonNullable<StoreVerdict> & { readonly at: number })[];
 
-export function verdictsOf({ refused = [], news = [] }: Partial<Record<"refused" | "news", StoreVerdicts | undefined>>): StoreVerdicts {
-  return [...refused, ...news];
-}
-
 /** Resolves once the batch is applied. If it rejects or resolves with undefined, the outcome is unknown. */
 export type SendSteps<Write = StepWrite> = (writes: readonly Write[]) => Promise<StoreVerdicts | undefined>;
 

@@ -6,6 +6,7 @@ import type { JobSpec } from "../definition/spec.ts";
 import type { ByJob } from "./views/filters.ts";
 import type { CancelEffects } from "../definition/actions.ts";
 import type { RedriveChoice } from "./commandtypes.ts";
+import type { WordedRefusal } from "./refusals.ts";
 
 /** A dead letter must match every filter that is set. The `error` filter is a substring search. */
 export type DeadLetterQuery = ByJob & {
@@ -52,7 +53,7 @@ export type DeadLetterView = {
   readonly hasOnCancel?: boolean | undefined;
   readonly onFailure?: { readonly status: string; readonly endedAtMs?: number | undefined } | undefined;
   readonly cancelEffects?: CancelEffects | undefined;
-  readonly refusal?: { readonly code: string; readonly message: string } | null;
+  readonly refusal?: WordedRefusal | null;
   readonly isPayloadChanged?: boolean;
   readonly isPaused?: boolean;
   readonly scheduledAtMs: number;

@@ -1,9 +1,10 @@
 // Owns: what apply answers to a caller's command. The same on every replica; only the proposer passes it on.
 
-import type { ErrorCode } from "../base/errors.ts";
 import type { Receipt } from "./results.ts";
 import type { WorkflowNews } from "../definition/workflows.ts";
 import type { RepeatedWork } from "../definition/actions.ts";
+import { refusal, worded, type NamedRefusal, type RefusalValues, type WordedRefusal } from "./refusals.ts";
+import type { RefusalName } from "./refusal-table.ts";
 
 /** Order is part of the stored form of Idempotency-Keys. */
 export const doneWords = [
@@ -12,7 +13,7 @@ export const doneWords = [
 ] as const;
 
 /** A job of a batch that was refused: its place in the batch, from 0. */
-export type RefusedJob = { readonly at: number; readonly code: ErrorCode; readonly message: string; readonly field?: string };
+export type RefusedJob = NamedRefusal & { readonly at: number };
 
 /** The order is part of the stored form of Idempotency-Keys. "submitted" means that the existing job had been deleted. */
 export const existingWords = ["submitted", "kept", "replaced", "unchanged"] as const;
@@ -42,22 +43,25 @@ export type Reply =
       /** Of a redrive, an update or setting aside. Since state version 6. */
       readonly warning?: string;
     }
-  | { readonly kind: "refused"; readonly code: ErrorCode; readonly message: string; readonly field?: string }
+  | (NamedRefusal & { readonly kind: "refused" })
   /** What the command was computed from has changed: the leader computes it again (H1). */
   | { readonly kind: "stale" };
 
 export const stale: Reply = { kind: "stale" };
 
-export function refused(code: ErrorCode, message: string): Reply {
-  return { kind: "refused", code, message };
+export function refused<Name extends RefusalName>(name: Name, ...values: RefusalValues<Name>): Reply {
+  return { kind: "refused", ...refusal(name, ...values) };
 }
 
-export function refusedField(field: string, why: string): Reply {
-  return { kind: "refused", code: "unprocessable", message: `${field}: ${why}`, field };
+export function refusedJob(at: number, { kind: _, ...why }: Extract<Reply, { kind: "refused" }>): RefusedJob {
+  return { at, ...why };
 }
 
-export function refusedJob(at: number, { code, message, field }: Extract<Reply, { kind: "refused" }>): RefusedJob {
-  return { at, code, message, ...(field !== undefined && { field }) };
+/** What a worker is told about its writes of steps. */
+export function verdictsOf(
+  reply: { readonly refused?: readonly RefusedJob[] | undefined; readonly news?: readonly StepNews[] | undefined },
+): (StepNews | (WordedRefusal & { readonly at: number }))[] {
+  return [...(reply.refused ?? []).map((each) => ({ at: each.at, ...worded(each) })), ...(reply.news ?? [])];
 }
 
 /** Of a membership entry, which the state only counts. */

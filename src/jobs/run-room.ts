@@ -48,5 +48,5 @@ export function awaitsRunRoom(state: State, job: number): boolean {
 }
 
 export function noRunRoom({ capacity }: State): Reply {
-  return refused("capacity", `all ${capacity.liveMax} live executions are in use; retry when some have ended`);
+  return refused("too_many_runs", { max: capacity.liveMax });
 }

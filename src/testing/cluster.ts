@@ -29,7 +29,6 @@ import { OutputStore } from "../worker/outputs.ts";
 import type { CallingWorker } from "../worker/remote/calls.ts";
 import type { Vault } from "../worker/secrets/vault.ts";
 import type { SimulatedClock } from "./clock.ts";
-import { verdictsOf } from "../handler/step-batches.ts";
 import { SimulatedMember, type MemberIo, type SimulatedMachine } from "./member.ts";
 import { withChild } from "../api/workers/children.ts";
 import { nextTendingMs } from "../planner/workflows.ts";
@@ -37,6 +36,7 @@ import type { HistoryReader } from "../cluster/answers/stores.ts";
 import type { HistoryRow, HistorySink } from "../jobs/history.ts";
 import type { ColdRows } from "../jobs/tables/cold.ts";
 import type { KvRange } from "../storage/disk.ts";
+import { verdictsOf } from "../jobs/reply.ts";
 
 const never = Number.POSITIVE_INFINITY;
 /** This is long enough to mean "never", but still a small integer to V8. That lets `pace` share a hidden class with `usualPace`. */

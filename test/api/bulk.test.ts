@@ -107,7 +107,7 @@ test("each line is answered in its place, a wrong one alone, and the last line s
     { line: 3, error: refusal("invalid", "schedule_time: a job needs schedule_time, schedule, depends_on or alert", "schedule_time") },
     { line: 4, status: "submitted", job_id: "job-1" },
     { line: 5, error: refusal("invalid", "the line is empty; expected one JSON object per line") },
-    { line: 6, error: refusal("exists", "there is a job job-0 already") },
+    { line: 6, error: { ...refusal("exists", "job job-0 exists; update it with PUT or choose another job_id"), reason: "job_exists" } },
     { line: 7, status: "submitted", job_id: "job-2" },
     { cursor: "7", submitted: 3, refused: 4 },
     { done: true, cursor: "7", submitted: 3, refused: 4 },

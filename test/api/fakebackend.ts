@@ -23,6 +23,7 @@ import { settingNames, Settings } from "../../src/jobs/tables/settings.ts";
 import { queueNames, queuesIn } from "../../src/jobs/views/queues.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import type { SpaceView } from "../../src/jobs/finished/space.ts";
+import { refusal } from "../../src/jobs/refusals.ts";
 
 const NOW_MS = 1_700_000_000_000;
 
@@ -108,7 +109,7 @@ export class FakeBackend implements Backend {
     const refused: RefusedJob[] = [];
     for (let at = 0; at < bulk.count; at++) {
       const jobId = bulk.jobId(at);
-      if (this.jobs.has(jobId)) refused.push({ at, code: "exists", message: `there is a job ${jobId} already` });
+      if (this.jobs.has(jobId)) refused.push({ at, ...refusal("job_exists", { jobId }) });
       else this.jobs.set(jobId, this.view(jobId, bulk.spec(at)));
     }
     return { status: "submitted", index: this.changes.length, refused };

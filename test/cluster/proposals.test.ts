@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { PawlError } from "../../src/base/errors.ts";
 import { Proposals } from "../../src/cluster/leading/proposals.ts";
 import type { ForwardId, Waiting } from "../../src/cluster/leading/proposals.ts";
-import type { Reply } from "../../src/jobs/reply.ts";
+import { refused, type Reply } from "../../src/jobs/reply.ts";
 import { stale } from "../../src/jobs/reply.ts";
 import type { Change } from "../../src/jobs/views.ts";
 import { limits } from "../../src/limits.ts";
@@ -47,7 +47,7 @@ test("done and refused are relayed by position; stale is computed again, a bound
   const desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.submit(name);
   desk.propose(7);
-  desk.proposals.applied(7, 1, [done, { kind: "refused", code: "exists", message: "" }, stale], "s", 0);
+  desk.proposals.applied(7, 1, [done, refused("job_exists", { jobId: "j" }), stale], "s", 0);
   assert.deepEqual(desk.answers, ["a: triggered", "b: exists/rejected"]);
   for (let index = 8; desk.proposals.waiting > 0; index++) {
     desk.propose(index);

@@ -39,9 +39,8 @@ function allTexts(): ProgramText[] {
     "these pages are empty",
   );
   const lines = pages.flatMap(({ path, text }) => text.split("\n").map((line, at) => ({ path, line: at + 1, text: line })));
-  // Skip messages that are stored in the replicated state, because their wording can't be changed. Users see a reworded version from
-  // src/api/responses/stored-errors.ts.
-  const stored = ["src/jobs/schedules/apply-calendars.ts"];
+  // The wording of 0.8.0 can't be changed. Users see that of src/jobs/refusal-table.ts.
+  const stored = ["src/migrations/old-wording.ts"];
   return [...programTexts().filter(({ path }) => !stored.includes(path)), ...lines];
 }
 

@@ -15,6 +15,7 @@ import { planCopies } from "../../src/planner/every-node.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Leader } from "../planner/leader.ts";
 import { Machine, spec } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 export const everywhere = (when: WhenSpec, part: Partial<ClassSpec> = {}): JobSpec => spec(when, { everyNode: true, ...part });
 export const web = { placement: { tags: ["web"], mode: "all" } } as const;
@@ -45,7 +46,7 @@ export class Play {
   ask(change: Plannable): string {
     const reply = this.machine.entry(this.commands(change)).at(-1) as Reply;
     this.keep();
-    return reply.kind === "done" ? reply.status : reply.kind === "refused" ? reply.message : "stale";
+    return reply.kind === "done" ? reply.status : reply.kind === "refused" ? wording(reply) : "stale";
   }
 
   add(jobId: string, of: JobSpec): string {

@@ -11,6 +11,7 @@ import { findEnded } from "../../src/jobs/tables/endedrows.ts";
 import { jobStatus } from "../../src/jobs/views/show.ts";
 import type { CountingEnd, JobSpec } from "../../src/definition/spec.ts";
 import { at, everySecond, Machine, SECOND, spec } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 const after = (...upstreams: (string | [string, CountingEnd])[]): JobSpec => {
   const named = upstreams.map((each) => (typeof each === "string" ? ([each, "success"] as const) : each));
@@ -182,7 +183,7 @@ test("a job with dependants can only be deleted together with them", () => {
     machine.one({ kind: "cancel", key: undefined, ref: machine.ref("a"), jobId: "a", cancelRunning: false, cancelDependants });
   const refusal = cancel(false);
   assert.equal(refusal.kind === "refused" && refusal.code, "has_dependants");
-  assert.match(refusal.kind === "refused" ? refusal.message : "", /^b, c run after it/);
+  assert.match(refusal.kind === "refused" ? wording(refusal) : "", /^b, c run after it/);
   assert.equal(cancel(true).kind, "done");
   assert.equal(machine.state.jobs.pool.count, 0);
   assert.equal(machine.state.links.count, 0);
@@ -242,7 +243,7 @@ test("invalid dependencies are refused with a reason", () => {
   addOneOff(machine, "a");
   const refusalOf = (of: JobSpec): string => {
     const reply = machine.create("b", of, 0);
-    return reply.kind === "refused" ? `${reply.code} ${reply.message}` : reply.kind;
+    return reply.kind === "refused" ? `${reply.code} ${wording(reply)}` : reply.kind;
   };
   assert.match(refusalOf(after("x")), /^unprocessable depends_on: there is no job x/);
   assert.match(refusalOf(after("b")), /run after itself/);

@@ -7,6 +7,7 @@ import type { Reply } from "../../src/jobs/reply.ts";
 import { NumberPool } from "../../src/jobs/tables/numberpool.ts";
 import { limits } from "../../src/limits.ts";
 import { HOUR, Machine, NOON, at, hourly, spec } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 /** A replica of a cluster that starts with a limit of two jobs. */
 function replica(jobRoom: number): Machine {
@@ -16,7 +17,7 @@ function replica(jobRoom: number): Machine {
 }
 
 function formatReply(reply: Reply): string {
-  return reply.kind === "refused" ? `${reply.code}: ${reply.message}` : reply.kind;
+  return reply.kind === "refused" ? `${reply.code}: ${wording(reply)}` : reply.kind;
 }
 
 const grow = (machine: Machine, jobs: number): string => formatReply(machine.one({ kind: "grow", key: undefined, jobs }));

@@ -9,13 +9,14 @@ import { planRedue } from "../../src/planner/redue.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Leader } from "../planner/leader.ts";
 import { at, everySecond, HOUR, hourly, Machine, NOON, SECOND, spec } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 const WRONG = Date.UTC(2099, 0, 1);
 
 function lower(machine: Machine, toMs: number): string {
   const reply = machine.one({ kind: "lowerClock", toMs }) as Exclude<Reply, { kind: "stale" }>;
   if (reply.kind === "done") machine.clockMs = toMs;
-  return reply.kind === "done" ? reply.status : `${reply.code}: ${reply.message}`;
+  return reply.kind === "done" ? reply.status : `${reply.code}: ${wording(reply)}`;
 }
 
 /** What the leader proposes until nothing is left; the number of entries. */

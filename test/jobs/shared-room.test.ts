@@ -9,6 +9,7 @@ import { knownTypes, settingNames } from "../../src/jobs/tables/settings.ts";
 import { nodeOfRecord } from "../../src/jobs/views/show.ts";
 import { limits } from "../../src/limits.ts";
 import { Machine, NOON } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 const halt = { reason: "", by: "admin", atMs: NOON };
 const rate = { weight: 1, rate: { count: 1, perMs: 60_000, burst: 0 } };
@@ -29,7 +30,7 @@ class Cluster extends Machine {
   put(name: string, value?: object, scope?: string): string {
     const key = scope === undefined ? undefined : { scope, bodyHash: "" };
     const reply = this.one({ kind: "put", key, name, text: value === undefined ? "" : JSON.stringify(value) });
-    return reply.kind === "refused" ? reply.message : "changed";
+    return reply.kind === "refused" ? wording(reply) : "changed";
   }
 
   attach(node: string, types: readonly string[], namespace?: string): void {
@@ -59,7 +60,7 @@ test("with every table full, an operator can still pause and drain, and a namesp
   assert.match(cluster.put(settingNames.ownQueueHalt("shop:c"), halt), /^shop has paused 2 queues/);
   cluster.put(settingNames.ownQueueHalt("shop:a"));
   assert.equal(cluster.put(settingNames.ownQueueHalt("shop:c"), halt), "changed");
-  assert.equal(cluster.restarted().state.settings.makeRoom(settingNames.ownQueueHalt("shop:a"))?.slice(0, 15), "shop has paused");
+  assert.equal(cluster.restarted().state.settings.makeRoom(settingNames.ownQueueHalt("shop:a"))?.name, "too_many_paused_queues");
 });
 
 test("a namespace's resume times displace only its own", (t) => {

@@ -86,7 +86,7 @@ test("a change that names what it was made from has no effect on what that has b
   const first = ask(machine, change(1, "a"), key);
   assert.equal(first?.kind, "done");
   for (const late of [change(1, "b"), change(3, "b"), change(2, "b", uid + 1)]) {
-    assert.deepEqual(ask(machine, late), { kind: "refused", code: "not_found", message: "no such job" });
+    assert.deepEqual(ask(machine, late), { kind: "refused", code: "not_found", name: "no_such_job", values: {} });
   }
   assert.deepEqual(ask(machine, change(1, "a"), key), first);
   // Two that were planned from the same row: the second is stale, and refused when it is planned again.

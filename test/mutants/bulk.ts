@@ -93,7 +93,7 @@ export const bulk: readonly Mutant[] = [
   }),
   mutant("H11a", "a retried batch doesn't list the refused jobs", jobsBulk, {
     file: "src/jobs/tables/keys.ts",
-    find: "...(refused && { refused }), ",
+    find: "...(refusedJobs && { refused: refusedJobs }), ",
     put: "...(refused && { refused: [] }), ",
   }),
   mutant("H16.4", "a batch schedules a job for an invalid time", jobsBulk, {

@@ -38,7 +38,7 @@ export const steps: readonly Mutant[] = [
     file: calls, find: 'call.stepsReply = "pending";', put: "call.stepsReply = {} as ChangeReply;",
   }),
   mutant("H30b", "a step is confirmed because its session has ended", member, {
-    file: "src/cluster/workers/assignments.ts", find: "steps.map(() => OUTDATED)", put: 'steps.map(() => "stored")',
+    file: "src/cluster/workers/assignments.ts", find: "steps.map(() => worded(OUTDATED))", put: 'steps.map(() => "stored")',
   }),
   mutant("H30b", "a store with an unknown outcome counts as refused", member, {
     file: calls, find: "if (call.stepsReply instanceof PawlError)", put: "if (false)",

@@ -17,6 +17,7 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { limits } from "../../src/limits.ts";
 import type { ClassSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { at, hourly, Machine, SECOND, spec } from "../jobs/machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 class Cluster {
   readonly machine = new Machine();
@@ -38,7 +39,7 @@ class Cluster {
       assert.ok(judged);
       beforeApply();
       const reply = this.machine.one({ kind: "as", ...judged, command });
-      return reply.kind === "done" ? reply.status : reply.kind === "refused" ? `${reply.code}: ${reply.message}` : "stale";
+      return reply.kind === "done" ? reply.status : reply.kind === "refused" ? `${reply.code}: ${wording(reply)}` : "stale";
     } catch (error) {
       if (error instanceof PawlError) return `${error.code}: ${error.message}`;
       throw error;

@@ -9,6 +9,7 @@ import { judge } from "../../src/planner/access/authorization.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 export const MINUTE = 60 * SECOND;
 
@@ -45,7 +46,7 @@ export class Bench {
       const { settle, command } = planChange(state, new ScheduleBook(state), change, used, clockMs, this.leader.servedSinceMs);
       const before: Command[] = settle === undefined ? [] : [{ kind: "plan", items: settle }];
       const reply = this.machine.entry([...before, judged === undefined ? command : { kind: "as", ...judged, command }]).at(-1);
-      return reply?.kind === "done" ? reply.status : reply?.kind === "refused" ? `${reply.code}: ${reply.message}` : "stale";
+      return reply?.kind === "done" ? reply.status : reply?.kind === "refused" ? `${reply.code}: ${wording(reply)}` : "stale";
     } catch (error) {
       if (error instanceof PawlError) return `${error.code}: ${error.message}`;
       throw error;

@@ -11,6 +11,7 @@ import { after } from "../jobs/chainplay.ts";
 import { boot, everywhere, Play } from "../jobs/copyplay.ts";
 import { HOUR, hourly, spec } from "../jobs/machine.ts";
 import fc from "../support/fc.ts";
+import { operationViews } from "../../src/cluster/answers/operationviews.ts";
 
 type Action = "pause" | "resume" | "trigger" | "cancel";
 
@@ -85,7 +86,7 @@ test("a copy that matches without its parent is changed alone, but never deleted
   assert.deepEqual(runAndCount(play, "pause", { search: "@a" }), [2, 0]);
   assert.deepEqual(await listJobIds(play, { status: "paused" }), ["j@a", "warm@a"]);
   assert.deepEqual(runAndCount(play, "cancel", { status: "paused" }), [0, 2]);
-  assert.match([...play.machine.state.operations.rows.values()].at(-1)?.refusals[0]?.message ?? "", /delete j instead/);
+  assert.match(operationViews(play.machine.state, undefined)[0]?.refusals[0]?.message ?? "", /delete j instead/);
   play.pass(HOUR);
   assert.deepEqual(runAndCount(play, "resume", { status: "paused" }), [2, 0]);
   play.pass(HOUR);

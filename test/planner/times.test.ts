@@ -9,6 +9,7 @@ import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import { delayOf } from "../../src/schedule/spread.ts";
 import { Machine, NOON, SECOND, spec } from "../jobs/machine.ts";
 import { Leader } from "./leader.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 const MINUTE = 60 * SECOND;
 const everyTenMinutes = { kind: "cron", expression: "*/10 * * * *", timezone: "UTC", gap: "skip", overlap: "first" } as const;
@@ -112,7 +113,7 @@ describe("max_executions", () => {
     const book = new ScheduleBook(machine.state);
     const change = (of: Parameters<typeof planChange>[2]): string => {
       const reply = machine.one(planChange(machine.state, book, of, undefined, machine.clockMs).command);
-      return reply.kind === "refused" ? reply.message : reply.kind;
+      return reply.kind === "refused" ? wording(reply) : reply.kind;
     };
     runFor(leader, 10 * MINUTE);
     const schedule = { ...twice, runsMax: 1 };

@@ -3,7 +3,6 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PawlError } from "../../src/base/errors.ts";
 import { parseExecutionId } from "../../src/base/token.ts";
 import { OutputStore } from "../../src/worker/outputs.ts";
 import { handlerExecutor, type Handler } from "../../src/worker/plugin.ts";
@@ -13,6 +12,7 @@ import { settingNames } from "../../src/jobs/tables/settings.ts";
 import { Vault } from "../../src/worker/secrets/vault.ts";
 import { at, HOUR, Machine, SECOND, spec } from "../jobs/machine.ts";
 import { settled, silent, TestSystem } from "./fixtures.ts";
+import { RefusalError } from "../../src/jobs/refusals.ts";
 
 const ROWS = HOUR / SECOND;
 
@@ -37,7 +37,7 @@ function join(machine: Machine, system: TestSystem, node: string, run: Handler):
     saveCheckpoint: async (executionId, token, { text }) => {
       const sequence = parseExecutionId(state.idSpace, executionId) ?? 0;
       const reply = machine.one({ kind: "save", key: undefined, sequence, token, text });
-      if (reply.kind === "refused") throw new PawlError(reply.code, reply.message);
+      if (reply.kind === "refused") throw new RefusalError(reply);
     },
   });
   state.watcher = {

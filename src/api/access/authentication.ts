@@ -151,7 +151,7 @@ function callerOf({ row, owner, rights, scope }: KnownPrincipal): Pick<Requester
 }
 
 function unauthorized(why: string): HttpRefusal {
-  return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' });
+  return new HttpRefusal(401, "unauthorized", "Authentication required", why, { "www-authenticate": 'Bearer realm="pawl"' }, "bad_token");
 }
 
 /** Throws "forbidden" if the caller lacks the permission. For `namespace`, "*" means all, and undefined means at least one. */

@@ -17,6 +17,7 @@ import { fieldChanges, jobFields, parseSpec, settingFields, type WantedItem } fr
 import { managerText, splitScheduleSet } from "../../definition/managers.ts";
 import { utf8Bytes } from "../../base/bytes.ts";
 import { whyTooLargeToCopy } from "../../jobs/every-node/rules.ts";
+import { wording } from "../../jobs/refusals.ts";
 
 export type ItemCase = {
   readonly set: string;
@@ -223,7 +224,7 @@ export function patchOf(current: JobSpec, wanted: JobSpec, isRetimed: boolean): 
 /** Throws if `text` (the stored spec) is too large for an every-node job, or if `runCount` has reached max_executions. */
 function checkStorable(spec: JobSpec, text: string, runCount: number): void {
   const tooLarge = spec.class.everyNode === true ? whyTooLargeToCopy(utf8Bytes(text).length) : undefined;
-  if (tooLarge !== undefined) throw new PawlError("unprocessable", tooLarge, { field: "every_node" });
+  if (tooLarge !== undefined) throw new PawlError("unprocessable", wording(tooLarge), { field: "every_node" });
   if (runCount < (runsMaxOf(spec) ?? Number.POSITIVE_INFINITY)) return;
   const field = "schedule.max_executions";
   const had = `the job has already had ${pluralize(runCount, "run")}`;

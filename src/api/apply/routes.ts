@@ -28,9 +28,8 @@ import { capacityUse, decide, rowsNeeded, type ItemCase, type ItemDecision } fro
 import * as schemas from "../../protocol/apply.ts";
 import { checkName, parseItem, type WantedItem } from "./desired-state.ts";
 import { asRefusal, refusalOf } from "../responses/change-result.ts";
-import { shownRefusal } from "../responses/stored-errors.ts";
 import type { Known } from "../parse.ts";
-import { reasonField } from "../../protocol/error-reasons.ts";
+import { presentCodedError } from "../responses/coded-errors.ts";
 
 export function applyRoutes(backend: Backend, system: System): readonly Route[] {
   const path = `${PREFIX}/apply/{apply_name}`;
@@ -271,5 +270,5 @@ export async function applyItem(
 }
 
 function presentError(error: PawlError): ItemError {
-  return { code: error.code, message: shownRefusal(error.message), outcome: error.outcome, ...reasonField(error) };
+  return { ...presentCodedError(error), code: error.code, outcome: error.outcome };
 }

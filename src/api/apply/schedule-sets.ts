@@ -26,7 +26,6 @@ import { opaque } from "../json.ts";
 import { read } from "../reading.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { refusalOf } from "../responses/change-result.ts";
-import { shownRefusal } from "../responses/stored-errors.ts";
 import { parseSpec } from "./desired-state.ts";
 import { applyItem, checkAllowed, examine, type ApplyContext, type Decided } from "./routes.ts";
 
@@ -139,7 +138,7 @@ async function reconcile(context: ApplyContext, items: ApplyItem[], release: num
 /** Throws for the first job that can't be applied, before anything has changed. */
 async function plan(context: ApplyContext, items: readonly ApplyItem[]): Promise<Step[]> {
   return (await examine(context, items)).map((step) => {
-    if ("error" in step) throw refusal(step.at, shownRefusal(step.error.message), step.error.code);
+    if ("error" in step) throw refusal(step.at, step.error.message, step.error.code);
     const { at, item, wanted, standing, decision } = step;
     const current = standing.text === undefined ? undefined : parseSpec(standing.text);
     if (wanted?.spec === undefined) {
@@ -175,8 +174,8 @@ async function carryOut(context: ApplyContext, steps: readonly Step[], apply: nu
   });
   const first = (await Promise.all(refusals)).find((error) => error !== undefined);
   if (first === undefined) return;
-  const message = `${shownRefusal(first.message)}. Other jobs of the set may have changed; repeat the call to finish`;
-  throw new PawlError(first.code, message, { outcome: "unknown" });
+  const message = `${first.message}. Other jobs of the set may have changed; repeat the call to finish`;
+  throw new PawlError(first.code, message, { outcome: "unknown", reason: first.reason });
 }
 
 function resultOf(status: ScheduleSetResult["status"], version: number, steps: readonly Step[]): ScheduleSetResult {

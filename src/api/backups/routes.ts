@@ -143,7 +143,10 @@ async function save(backend: Backend, { credentials, node }: ScheduleRequest, sp
     return await show(backend);
   } catch (error) {
     if (!isStarted || !(error instanceof PawlError)) throw error;
-    throw new PawlError(error.code, `${error.message}; the schedule may be partly saved, so set it again`, { outcome: "unknown" });
+    throw new PawlError(error.code, `${error.message}; the schedule may be partly saved, so set it again`, {
+      outcome: "unknown",
+      reason: error.reason,
+    });
   }
 }
 

@@ -48,8 +48,8 @@ const SHOWN_CHARS = 40;
 export function mismatches(schema: TSchema, value: unknown, what: string): FieldError[] {
   const root = schema as SchemaNode;
   const errors: FieldError[] = [];
-  for (const { field, detail } of mismatch(root, value, { path: "", root })) {
-    errors.push({ field, detail: field === "" ? `${what}: ${detail}` : detail });
+  for (const error of mismatch(root, value, { path: "", root })) {
+    errors.push(error.field === "" ? { ...error, detail: `${what}: ${error.detail}` } : error);
     if (errors.length > limits.fieldErrorsShown) break;
   }
   return errors.length > 0 ? errors : [{ field: "", detail: `${what} doesn't match the schema in GET /openapi.json` }];
@@ -89,7 +89,8 @@ function* objectMismatch(form: SchemaNode, value: Fields, place: Place): Errors 
     if (own !== undefined) yield* mismatch(own, value[name], { path, root: place.root });
     else if (patterns.length > 0)
       yield fieldError(path, `is not a valid name; use 1 to ${limits.labelKeyMaxChars} letters, digits, . _ / or -`);
-    else if (form.additionalProperties === false) yield fieldError(path, `unknown field${suggestField(name, form, place)}`);
+    else if (form.additionalProperties === false)
+      yield { ...fieldError(path, `unknown field${suggestField(name, form, place)}`), reason: "unknown_field" };
   }
 }
 

@@ -25,7 +25,7 @@ export async function submitBatch(
   const first = await submitPart(0, half);
   const second = await submitPart(half, bulk.count).catch((error: unknown) => {
     if (!(error instanceof PawlError)) throw error;
-    throw new PawlError(error.code, error.message, { outcome: "unknown", cause: error });
+    throw new PawlError(error.code, error.message, { outcome: "unknown", reason: error.reason, cause: error });
   });
   const moved = <Job extends { readonly at: number }>(jobs: readonly Job[] = []): Job[] =>
     jobs.map((job) => ({ ...job, at: half + job.at }));

@@ -26,7 +26,7 @@ import {
   type DeadLettersQuery,
   type RedrivesBody,
 } from "../schemas.ts";
-import { presentCodedError, presentRefusal, type JobRefusal } from "../responses/stored-errors.ts";
+import { presentCodedError, presentRefusal, type JobRefusal } from "../responses/coded-errors.ts";
 import { byJob } from "./list-filters.ts";
 
 export function deadLetterRoutes(backend: Backend): readonly Route[] {
@@ -195,8 +195,8 @@ async function redriveAll(backend: Backend, body: RedrivesBody, origin: ChangeOr
     else if (fatal === undefined || error.outcome === "unknown") fatal = error;
   });
   if (fatal !== undefined) {
-    const { code, message, outcome } = fatal;
-    throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, cause: fatal });
+    const { code, message, outcome, reason } = fatal;
+    throw new PawlError(code, message, { outcome: redriven > 0 ? "unknown" : outcome, reason, cause: fatal });
   }
   return { body: { redriven, refused, ...(warnings.length > 0 && { warnings }) } };
 }

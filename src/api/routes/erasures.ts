@@ -65,7 +65,8 @@ async function erasePage(backend: Backend, request: Request, selected: Selected)
   const refusal = refused.find((each) => each.job_id === body.job_id && !ends(each));
   // A job that has expired can't be found, but may still be in the files.
   if (refusal?.code === "not_found" && body.dry_run !== true) await planWipe(backend, request);
-  if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id" });
+  const reason = refusal?.code === "not_found" ? "no_such_job" : undefined;
+  if (refusal !== undefined) throw new PawlError(refusal.code, refusal.message, { field: "job_id", reason });
   const next = answer.tracesFrom === undefined ? selected.cursor : `traces:${answer.tracesFrom}`;
   const cursor = isCut || answer.isCut ? (body.cursor ?? FIRST_PAGE) : next;
   const erased = [...jobs.map(({ jobId }) => jobId), ...later.map(({ job_id: id }) => id)];

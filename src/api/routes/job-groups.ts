@@ -158,5 +158,5 @@ async function cancelGroup(backend: Backend, origin: ChangeOrigin, group: Group,
   if (failure === undefined) return cancelled;
   if (cancelled === 0) throw failure;
   const message = `${failure.message} (the group is partly cancelled; it's safe to cancel it again)`;
-  throw new PawlError(failure.code, message, { outcome: "unknown", cause: failure });
+  throw new PawlError(failure.code, message, { outcome: "unknown", reason: failure.reason, cause: failure });
 }

@@ -13,7 +13,7 @@ import { read, span, startTimeSpan, type Reader } from "../reading.ts";
 import { changes, reads } from "../endpoint.ts";
 import { PREFIX, route, type Call, type Result, type Route } from "../registry.ts";
 import { backfill, newOperation, readQuery, type BackfillBody, type NewOperationBody } from "../schemas.ts";
-import { presentRefusal } from "../responses/stored-errors.ts";
+import { presentRefusal } from "../responses/coded-errors.ts";
 import { checkExactSearch } from "../../protocol/exact-search.ts";
 import { searchIn } from "./list-filters.ts";
 

@@ -7,7 +7,6 @@ import { PawlError } from "../../base/errors.ts";
 import type { StaleAnswer, StaleReads } from "../../client/index.ts";
 import { roughDuration } from "../durations.ts";
 import { plain, type Io } from "../output.ts";
-import { reasonOf } from "../../protocol/error-reasons.ts";
 
 const STATUS = "cluster status";
 // oxfmt-ignore
@@ -90,7 +89,7 @@ export class StaleAnswers implements StaleReads {
       if (!this.hasNoMajority) return new PawlError(error.code, hedged, { cause: error });
       return new PawlError("no_quorum", `${NO_MAJORITY}; ${hedged}`, { cause: error });
     }
-    if (reasonOf(error) !== "read_unconfirmed") return error;
+    if (error.reason !== "read_unconfirmed") return error;
     const flag = this.mode === "with_flag" ? ", and --stale shows what one node knows" : "";
     // Keep any progress note that the command appended to the message.
     const added = error.message.replace(/^[^;]*(?:; (?:try|ask) again)?/, "");

@@ -2,13 +2,12 @@
 
 import type { Command } from "commander";
 import { operand, typeable, type CommandWord } from "../../base/values.ts";
-import { PawlError, type ErrorCode, type ErrorReason } from "../../base/errors.ts";
+import { PawlError, type ErrorCode, type ErrorReason, type CodedError } from "../../base/errors.ts";
 import { allFields, leavesOf } from "../../definition/table.ts";
-import { reasonOf, type CodedError } from "../../protocol/error-reasons.ts";
 
 export type Invocation = { readonly command: Command; readonly argv: readonly string[] };
 
-type Reword = (message: string) => string;
+type Reword = (message: string, field?: string) => string;
 
 /** Puts the command line's advice in place of the API's, or after the message if a server words it differently. */
 function advise(ofApi: RegExp, advice: string, rewrite = (_subject: string): string => advice): Reword {
@@ -36,8 +35,8 @@ const byReason: Readonly<Record<string, Reword>> = {
     )(message)
       .replace("key, start fresh.", "key, use --fresh.")
       .replace("retry that step by name", "name that step with --retry"),
-  needs_restart: (message) =>
-    message.includes("a new time")
+  needs_restart: (message, field) =>
+    field === "schedule_time"
       ? message.replace("use restart", `use ${line("job", "trigger", "--restart")}`)
       : advise(/use restart to run every step again$/, "use --restart to run every step again")(message),
   needs_adoption: advise(/adopt it(?=,)/, "add --adopt to take it over"),
@@ -128,7 +127,7 @@ function withFlags(message: string, { command, argv }: Invocation): string {
 }
 
 export function refusalText(refusal: CodedError): string {
-  return (byReason[reasonOf(refusal) ?? ""] ?? byCode[refusal.code])?.(refusal.message) ?? refusal.message;
+  return (byReason[refusal.reason ?? ""] ?? byCode[refusal.code])?.(refusal.message, refusal.field) ?? refusal.message;
 }
 
 export function inOwnWords(error: unknown, invocation: Invocation | undefined): unknown {

@@ -4,7 +4,6 @@ import type { Command } from "commander";
 import { PawlError } from "../../base/errors.ts";
 import type { Client, JobFilter } from "../../client/index.ts";
 import { jobName } from "../../definition/job-names.ts";
-import { reasonOf } from "../../protocol/error-reasons.ts";
 import { plain, type Io } from "../output.ts";
 import { bestEffort } from "./results.ts";
 import { advice } from "../../base/values.ts";
@@ -27,7 +26,7 @@ export function isAboutUnknownId(error: unknown, typed: string): boolean {
   if (!(error instanceof PawlError)) return false;
   const isMalformed = error.code === "invalid" && /^(?:job_ids?|prefix)$/.test(error.field ?? "");
   const mayBeAddress = typed.includes("@") && (error.code === "conflict" || error.code === "unprocessable");
-  return isMalformed || mayBeAddress || reasonOf(error) === "no_such_job";
+  return isMalformed || mayBeAddress || error.reason === "no_such_job";
 }
 
 export async function suggestIds(typed: string, client: Client, { stderr }: Io): Promise<void> {

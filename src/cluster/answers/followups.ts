@@ -39,6 +39,7 @@ import { effectsOfRun, hasOnCancel, onFailureOf } from "../../jobs/families/canc
 import { heldIn } from "../../jobs/families/holds.ts";
 import { familyOf } from "../../jobs/families/relatives.ts";
 import { NAMED_MAX } from "../../jobs/families/resumes.ts";
+import { worded, wording } from "../../jobs/refusals.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -261,7 +262,7 @@ export class FollowUps {
     };
     if (preview === undefined) return [view];
     const reply = previewRedrive(this.state, jobId, sequence, preview);
-    return [{ ...view, refusal: reply?.kind === "refused" ? reply : null }];
+    return [{ ...view, refusal: reply?.kind === "refused" ? worded(reply) : null }];
   }
 
   /** The judgment reads the run's steps, which are gone if it was redriven after the page was read. */
@@ -273,8 +274,8 @@ export class FollowUps {
     const held = family === undefined ? [] : heldIn(state, family, NAMED_MAX).map((job) => definitionOf(state, job).jobId);
     return {
       ...(held.length > 0 && { heldDescendants: held }),
-      forceReason: reason,
-      undoneReason: reason,
+      forceReason: reason && wording(reason),
+      undoneReason: reason && wording(reason),
       finalFailure,
       lostChildren: lost.length + cancelled.length > 0 ? [...lost, ...cancelled] : undefined,
       redriveWarning: redriveWarning(state, jobId, row),

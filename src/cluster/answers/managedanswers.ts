@@ -27,6 +27,7 @@ import { jobFlags } from "../../jobs/tables/jobtable.ts";
 import { copiesWithOwnSkips, upcomingSkips } from "../../jobs/every-node/skips.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
 import { wholeDefinition } from "../../jobs/views/bodies.ts";
+import { refusal, RefusalError } from "../../jobs/refusals.ts";
 
 const ROWS_PER_STEP = 32;
 
@@ -35,7 +36,7 @@ type ScopedQuery = ManagedQuestion & { readonly reader?: number | undefined };
 export async function managedAnswer(state: State, cold: ColdPages, read: Read, query: ScopedQuery): Promise<ManagedAnswer> {
   const { reader = 0, set } = query;
   const rights = reader === 0 ? everything : state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
+  if (rights === undefined) throw new RefusalError(refusal("bad_token"));
   const row = findSet(state, set);
   if (row?.counts.some(([namespace]) => !rights.may("jobs:read", namespace)) === true) {
     throw new PawlError("forbidden", `the name ${set} manages objects that you can't access; choose another name`);

@@ -4,6 +4,8 @@ import type { State } from "../../jobs/state.ts";
 import { isAtLetters, type OperationRow } from "../../jobs/operations/table.ts";
 import type { OperationView } from "../../jobs/views.ts";
 import { limits } from "../../limits.ts";
+import { worded } from "../../jobs/refusals.ts";
+import { refusalFrom } from "../../migrations/old-refusals.ts";
 
 export function operationViews(state: State, number: number | undefined): OperationView[] {
   const { operations, clockMs } = state;
@@ -11,7 +13,12 @@ export function operationViews(state: State, number: number | undefined): Operat
     const isRecent = operation.endedAtMs === 0 || clockMs - operation.endedAtMs < limits.operationShownMs;
     return isRecent && (number === undefined || operation.number === number);
   });
-  return shown.sort((a, b) => b.number - a.number).map((operation) => ({ ...operation, left: remainingCount(state, operation) }));
+  return shown
+    .sort((a, b) => b.number - a.number)
+    .map((operation) => {
+      const refusals = operation.refusals.map((each) => ({ jobId: each.jobId, ...worded(refusalFrom(each)) }));
+      return { ...operation, refusals, left: remainingCount(state, operation) };
+    });
 }
 
 function remainingCount(state: State, operation: OperationRow): number {

@@ -13,6 +13,7 @@ import { isOperatorsHalt } from "../../jobs/tables/settings.ts";
 import { upgradePending } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import type { Plannable } from "../../planner/changes.ts";
+import { RefusalError } from "../../jobs/refusals.ts";
 
 export type Answering = (outcome: ChangeReply | PawlError) => void;
 
@@ -319,7 +320,7 @@ function overdue(): PawlError {
 }
 
 function answerOf(reply: Exclude<Reply, { kind: "stale" }>, idSpace: string): ChangeReply | PawlError {
-  if (reply.kind === "refused") return new PawlError(reply.code, reply.message, { field: reply.field });
+  if (reply.kind === "refused") return new RefusalError(reply);
   const sequence = reply.sequence;
   return {
     status: reply.status,

@@ -11,7 +11,7 @@ import { groupGrantsIn } from "./company-groups.ts";
 import { refused, stale, type Reply } from "../reply.ts";
 import type { StoredSecret } from "../run-secrets.ts";
 import type { State } from "../state.ts";
-import { isSuperseded, SUPERSEDED } from "../tables/call-copies.ts";
+import { isSuperseded } from "../tables/call-copies.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { seenKey } from "../tables/keys.ts";
 import { settingNames } from "../tables/settings.ts";
@@ -27,7 +27,7 @@ export function applyAs(
   const { actor, event } = takeActor(body);
   const kind = body.u8();
   const inner = body.raw(body.u32());
-  if (isSuperseded(state, actor.call)) return refused("unavailable", SUPERSEDED);
+  if (isSuperseded(state, actor.call)) return refused("call_superseded");
   const isCurrent = actor.number === 0 || state.principals.indexOf(actor.number) === actor.index;
   if (!isCurrent && !isRepeated(state, inner)) return stale;
   state.changedBy = actor.principal;
@@ -71,21 +71,21 @@ export function applySecret(state: State, body: ByteReader, index: number): Repl
   const key = coldKeys.secret(namespace, name);
   const stored = cold.get(key);
   const done = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index } as const;
-  if (!usesCurrentKey(state, sealed)) return refused("unavailable", "the cluster key was just replaced; try again in a moment");
+  if (!usesCurrentKey(state, sealed)) return refused("cluster_key_replaced");
   if (from !== "") {
     const present = stored && (JSON.parse(utf8Text(stored)) as StoredSecret);
-    if (present?.sealed !== from) return refused("conflict", `the secret ${name} in ${namespace} was changed by another request`);
+    if (present?.sealed !== from) return refused("secret_changed", { name, namespace });
     cold.put(key, utf8Bytes(JSON.stringify({ ...present, sealed })));
     return done;
   }
   if (sealed === "") {
-    if (stored === undefined) return refused("not_found", `there is no secret ${name} in ${namespace}`);
+    if (stored === undefined) return refused("no_such_secret", { name, namespace });
     cold.del(key);
     state.secrets--;
     return done;
   }
   if (stored === undefined && state.secrets >= limits.secretsMax) {
-    return refused("capacity", `the limit of ${limits.secretsMax} secrets has been reached; delete some`);
+    return refused("too_many_secrets", { max: limits.secretsMax });
   }
   if (stored === undefined) state.secrets++;
   const revision = stored === undefined ? 1 : (JSON.parse(utf8Text(stored)) as StoredSecret).revision + 1;
@@ -101,7 +101,7 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   const { principals, clockMs } = state;
   const present = principals.rows.get(number);
   const done = { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index } as const;
-  if (number !== 0 && present?.index !== from) return refused("conflict", "another request changed it; check it and try again");
+  if (number !== 0 && present?.index !== from) return refused("changed_meanwhile");
   if (text === "") {
     principals.remove(number);
     if (present?.kind === "group") regrant(state, index);
@@ -109,9 +109,9 @@ export function applyPrincipal(state: State, body: ByteReader, index: number): R
   }
   const fields = JSON.parse(text) as PrincipalFields;
   const taken = principals.named(fields.name);
-  if (taken !== undefined && taken.number !== number) return refused("exists", `${taken.kind} ${fields.name} already exists`);
+  if (taken !== undefined && taken.number !== number) return refused("principal_exists", { kind: taken.kind, name: fields.name });
   if (present === undefined && principals.rows.size >= limits.principalsMax) {
-    return refused("capacity", `the limit of ${limits.principalsMax} users and tokens has been reached; delete some`);
+    return refused("too_many_principals", { max: limits.principalsMax });
   }
   const base = present ?? { number: principals.last + 1, madeAtMs: clockMs, madeBy: by };
   principals.put({ ...fields, number: base.number, index, madeAtMs: base.madeAtMs, madeBy: base.madeBy });

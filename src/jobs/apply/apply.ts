@@ -202,7 +202,7 @@ function applyKeyed(state: State, index: number, handler: Keyed, body: ByteReade
     const earlier = seenKey(state, key);
     if (earlier) return earlier;
     const spare = isControl(handler, body) && supports(state, "sharedRoom") ? limits.controlKeysSpare : 0;
-    if (keysAreFull(state, spare)) return refused("overloaded", "too many Idempotency-Keys this hour; retry later or without a key");
+    if (keysAreFull(state, spare)) return refused("too_many_keys");
   }
   const reply = handler(state, body, index);
   if (key && reply.kind === "done" && !reply.isVoid) rememberKey(state, key, reply);

@@ -94,7 +94,7 @@ class Maker {
     makeRoom(this.state, this.bulk.count);
     for (let i = 0; i < this.bulk.count; i++) {
       const reply = this.make(i);
-      if (reply?.kind === "refused") refusals.push({ at: i, code: reply.code, message: reply.message });
+      if (reply?.kind === "refused") refusals.push({ at: i, code: reply.code, name: reply.name, values: reply.values });
     }
     this.storeDefinitions();
     for (const [job, when] of this.tied) tie(this.state, job, when, this.find);

@@ -36,7 +36,7 @@ import { jobFlags } from "../tables/jobtable.ts";
 import { isUsedUp, limitRuns, runCountOf } from "../schedules/run-counts.ts";
 import { fillRow, isTaken, quotaProblem, roomFor, tableIsFull } from "./newjob.ts";
 import { awaitsRefresh, isStopped } from "../schedules/refresh.ts";
-import { refused, refusedField, stale } from "../reply.ts";
+import { refused, stale } from "../reply.ts";
 import type { Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { setAnew } from "../unsure.ts";
@@ -115,7 +115,7 @@ export function definitionIn(body: ByteReader): { readonly fields: DefinitionFie
 /** A job that has ended is deleted too: from then on its id may be used again (H2e). */
 export function cancelEnded(state: State, jobId: string, index: number, cancelRunning = false): Reply {
   const ended = findEnded(state, jobId);
-  if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("not_found", "no such job");
+  if (!ended || (ended.status === "cancelled" && ended.keepsId !== true)) return refused("no_such_job");
   changeEnded(state, jobId, ended, { ...ended, status: "cancelled", keepsId: false });
   ignoreOutcome(state, jobId);
   dropDeadLetter(state, jobId);
@@ -161,19 +161,16 @@ function isShared(scheduleText: string): boolean {
 /** The wheel takes whole milliseconds above 0 and below 2^48; anything else in a committed entry must not stop every replica (H16.4). */
 export function notAnInstant(dueMs: number): Reply | undefined {
   if (dueMs >= 0 && dueMs < 2 ** 48 && Math.floor(dueMs) === dueMs) return undefined;
-  return refused("unprocessable", `${dueMs} is no time at which a job can be due`);
+  return refused("not_an_instant", { time: String(dueMs) });
 }
 
-const tooEarly: Reply = refused(
-  "unprocessable",
-  "schedule_time must be later than the job's last scheduled time; to use an earlier time, create a new job",
-);
+const tooEarly: Reply = refused("time_too_early");
 
-const alreadyDue: Reply = refused("unprocessable", "its copies were already due; to unset every_node, also set a later schedule_time");
+const alreadyDue: Reply = refused("copies_already_due");
 
 /** The row that a change names, if it still is what the change was computed from and owes no record for a passed due time (A3). */
 export function current(state: State, ref: JobRef, after?: SpecAfter, reschedule = false): Reply | undefined {
-  if (ref.job === 0) return refused("not_found", "no such job");
+  if (ref.job === 0) return refused("no_such_job");
   const { jobs } = state;
   if (!jobs.is(ref.job, ref.generation, ref.revision) || jobs.has(ref.job, jobFlags.deleted)) return stale;
   if (copier.awaitsCopies(state, ref.job, after)) return stale;
@@ -290,8 +287,8 @@ function recallMessages(state: State, job: number): void {
 export function tooFewRuns(state: State, job: number, runsMax: number | undefined, classText: string): Reply | undefined {
   const made = Math.max(runCountOf(state, job)?.made ?? 0, runsOnEveryNode(classText) ? 0 : runsOfCopies(state, job));
   if (runsMax === undefined || runsMax > made) return undefined;
-  const way = `set it to ${made + 1} or more, or delete the job`;
-  return refusedField("schedule.max_executions", `the job has already had ${made} scheduled ${made === 1 ? "run" : "runs"}; ${way}`);
+  if (made === 1) return refused("had_one_run");
+  return refused("had_runs", { made, least: made + 1 });
 }
 
 /** It ran after others and runs for the last time: it is a one-shot now. */
@@ -304,7 +301,7 @@ function otherKind(state: State, job: number, when: ReturnType<typeof untimedIn>
   if (isLastRun(state, job, when)) return undefined;
   const is = !state.jobs.has(job, jobFlags.follows) ? undefined : state.alerts.rows.has(job) ? "alert" : "after";
   if (is === when?.kind) return undefined;
-  return refused("unprocessable", "a job can't switch between depends_on, alert and schedule; delete it and create it again");
+  return refused("kind_switch");
 }
 
 /** Writes the definition under a new revision; the old one stays while a live execution runs it (H12). */
@@ -360,7 +357,7 @@ function cancelAny(state: State, ref: JobRef, bits: number, asked: string, index
   }
   // With `finished=leave`. A failed job that stays in the table for its dependent jobs has finished too.
   if ((bits & 4) !== 0 && (ref.job === 0 || (current(state, ref) === undefined && state.jobs.has(ref.job, jobFlags.held)))) {
-    return refused("not_found", "no such job");
+    return refused("no_such_job");
   }
   return ref.job === 0 ? cancelEnded(state, asked, index, (bits & 1) !== 0) : cancel(state, ref, bits, asked, index);
 }
@@ -405,9 +402,9 @@ export function cancelNamed(state: State, { job, generation, jobId }: Named, can
 export function hasDependants(state: State, job: number): Reply {
   const followers = state.links.followersOf(job);
   const named = followers.first(limits.dependantsNamedMax).map((each) => definitionOf(state, each).jobId);
-  const others = followers.length > named.length ? ` and ${followers.length - named.length} others` : "";
-  const [run, them] = followers.length === 1 ? ["runs", "that"] : ["run", "them"];
-  return refused("has_dependants", `${named.join(", ")}${others} ${run} after it; delete ${them} first, or with it: dependants=cancel`);
+  const [jobs, others] = [named.join(", "), followers.length - named.length];
+  if (others > 0) return refused("has_many_dependants", { jobs, others });
+  return followers.length === 1 ? refused("has_dependant", { jobs }) : refused("has_dependants", { jobs });
 }
 
 /** Those last in the chains go first, as many as one entry may take. Returns whether all have gone. */
@@ -572,7 +569,7 @@ export function applyCancelExecution(state: State, body: ByteReader, index: numb
   const slot = state.live.find(sequence);
   if (slot === 0) {
     const known = sequence > 0 && sequence <= state.lastSequence;
-    return known ? refused("conflict", "the run has already finished") : refused("not_found", "no such execution");
+    return known ? refused("run_finished") : refused("no_such_execution");
   }
   const job = state.live.job[slot] as number;
   const { jobId } = definitionOf(state, job);

@@ -16,12 +16,11 @@ import type { State } from "../state.ts";
 import { liveState } from "../tables/livetable.ts";
 
 export function applyLowerClock(state: State, index: number, toMs: number): Reply {
-  if (!(toMs > 0 && toMs < state.clockMs)) return refused("conflict", "the cluster's clock is not ahead of the wall clocks");
+  if (!(toMs > 0 && toMs < state.clockMs)) return refused("clock_not_ahead");
   const jobs = jobsAhead(state, toMs);
   const executions = executionsAhead(state, toMs);
   if (jobs + executions > 0) {
-    const what = `${jobs} jobs ran or missed a run after ${new Date(toMs).toISOString()}, and ${executions} runs are unfinished`;
-    return refused("conflict", `${what}: delete those jobs, cancel those runs and try again; you can create the jobs again afterward`);
+    return refused("runs_after_clock", { jobs, time: new Date(toMs).toISOString(), executions });
   }
   setBack(state, toMs);
   state.redueFrom = 1;

@@ -23,10 +23,10 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
   const text = body.string();
   const isMerged = body.u8() === 1;
   const from = body.string();
-  if (isMerged && state.settings.get(name) !== from) return refused("conflict", "another request changed it; check it and try again");
+  if (isMerged && state.settings.get(name) !== from) return refused("changed_meanwhile");
   const { settings } = state;
   const noRoom = text === "" ? undefined : settings.makeRoom(name);
-  if (noRoom !== undefined) return refused("capacity", noRoom);
+  if (noRoom !== undefined) return { kind: "refused", ...noRoom };
   if (name === settingNames.trouble) notifyTroubles(state, settings.get(name), text);
   if (name === settingNames.halt && text !== "") notePause(state, JSON.parse(text) as StoredHalt);
   const before = settings.get(name);
@@ -41,7 +41,7 @@ export function applyPut(state: State, body: ByteReader, index: number): Reply {
 /** Raises the cluster's job limit. If the new limit exceeds this node's capacity, throws to stop the node (capacity.ts, G2). */
 export function applyGrow(state: State, body: ByteReader, index: number): Reply {
   const jobs = body.u32();
-  if (jobs < state.jobsMax) return refused("conflict", `the cluster already holds up to ${state.jobsMax} jobs, and can't shrink`);
+  if (jobs < state.jobsMax) return refused("shrinking", { max: state.jobsMax });
   checkRoom(state.capacity, jobs);
   state.jobsMax = jobs;
   return { kind: "done", status: "changed", jobId: undefined, sequence: undefined, index };

@@ -16,9 +16,9 @@ export function applySave(state: State, body: ByteReader, index: number): Reply 
   const slot = live.find(sequence);
   if (slot === 0) {
     const known = sequence > 0 && sequence <= state.lastSequence;
-    return known ? refused("conflict", "the run has already finished") : refused("not_found", "no such execution");
+    return known ? refused("run_finished") : refused("no_such_execution");
   }
-  if (token === 0 || token !== live.token[slot]) return refused("stale_token", "this fencing token is out of date; stop the attempt");
+  if (token === 0 || token !== live.token[slot]) return refused("stale_token");
   const stored = checkpointOf(state, slot);
   const newest = stored?.token === token ? stored.serial : undefined;
   const isOvertaken = serial !== undefined && serial < (newest ?? 0);

@@ -32,7 +32,7 @@ export function applyRelease(state: State, body: ByteReader, index: number): Rep
   const { job, generation, revision } = takeRef(body);
   const jobId = body.string();
   if (job !== 0 && !state.jobs.is(job, generation, revision)) return stale;
-  if (job === 0 && !setCancelledHold(state, jobId, false)) return refused("not_found", "no such job");
+  if (job === 0 && !setCancelledHold(state, jobId, false)) return refused("no_such_job");
   setHold(state, job, false);
   return { kind: "done", status: "changed", jobId, sequence: undefined, index };
 }

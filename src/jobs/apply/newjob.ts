@@ -31,18 +31,15 @@ export type NewRow = {
  */
 export function isTaken(state: State, found: number, jobId: string): Reply | undefined {
   const isInTable = found !== 0 && state.jobs.pool.has(found);
-  const exists = `job ${jobId} exists; update it with PUT or choose another job_id`;
-  if (isInTable) return undecidedProblem(state, found, jobId) ?? refused("exists", exists);
+  if (isInTable) return undecidedProblem(state, found, jobId) ?? refused("job_exists", { jobId });
   const ended = findEnded(state, jobId);
   if (ended?.keepsId === true) {
     const isFinal = !supports(state, "begunJobsKeepIds");
-    const how = isFinal ? "was cancelled permanently; to free its id" : "was cancelled, but keeps its id; to free it";
-    return undecidedProblem(state, 0, jobId) ?? refused("exists", `job ${jobId} ${how}, delete it again`);
+    return undecidedProblem(state, 0, jobId) ?? (isFinal ? refused("cancelled_for_good", { jobId }) : refused("id_kept", { jobId }));
   }
   if (!ended || ended.status === "cancelled") return undefined;
-  if (state.version < 3) return refused("exists", `job ${jobId} has run and ended; DELETE it before its id is used again`);
-  const way = "choose another job_id, or delete the job to free its id. It then shows as cancelled, but its runs stay in the history";
-  return refused("exists", `job ${jobId} has run and ended (${ended.status}); ${way}`);
+  if (state.version < 3) return refused("id_used", { jobId });
+  return refused("job_finished", { jobId, status: ended.status });
 }
 
 type Identity = { readonly namespace: string; readonly class: Pick<ClassSpec, "jobType"> };
@@ -50,24 +47,23 @@ type Identity = { readonly namespace: string; readonly class: Pick<ClassSpec, "j
 /** `if_exists` applies only to a job of the same namespace and type. The refusal reveals neither. */
 export function identityProblem(jobId: string, found: Identity, wanted: Identity): Reply | undefined {
   if (found.namespace === wanted.namespace && found.class.jobType === wanted.class.jobType) return undefined;
-  return refused("exists", `job ${jobId} exists with another namespace or type; choose another job_id`);
+  return refused("other_namespace_or_type", { jobId });
 }
 
 /** Why a namespace can't have a job of a type that the caller declares. */
 export function typeProblem({ groups }: State, { namespace = "default", jobType }: ClassSpec): Reply | undefined {
   const types = groups.spaces.get(namespace)?.types;
   if (types === undefined || types.has(jobType) || types.size < limits.declaredTypesMax) return undefined;
-  return refused("capacity", `${namespace} already has jobs of ${limits.declaredTypesMax} types; put what varies in the payload`);
+  return refused("too_many_types", { namespace, max: limits.declaredTypesMax });
 }
 
 /** Why the texts that a definition shares with others cannot be held. */
 export function roomFor({ version }: State, classFits: boolean, scheduleFits: boolean): Reply | undefined {
   if (!classFits && version > 3 && !supports(version, "perCustomer")) {
-    const way = "each concurrency key counts as one, so use fewer keys, or delete jobs that have them";
-    return refused("capacity", `too many different combinations of concurrency key, type, priority, retry and other policies; ${way}`);
+    return refused("too_many_keyed_classes");
   }
-  if (!classFits) return refused("capacity", "too many different combinations of type, priority, retry and other policies");
-  if (!scheduleFits) return refused("capacity", "too many different schedules");
+  if (!classFits) return refused("too_many_classes");
+  if (!scheduleFits) return refused("too_many_schedules");
   return undefined;
 }
 
@@ -76,14 +72,14 @@ export function quotaProblem({ groups }: State, classText: string): Reply | unde
   if (groups.quotas === 0) return undefined;
   const { namespace = "default" } = parseClass(classText);
   const { jobs, most } = groups.space(namespace);
-  return jobs < most ? undefined : refused("capacity", `${namespace} has as many jobs as it may have, ${most}; delete some`);
+  return jobs < most ? undefined : refused("namespace_full", { namespace, max: most });
 }
 
 /** Why there is no number for one more job. The cluster's limit counts, not this node's room (capacity.ts, G1). */
 export function tableIsFull({ jobs, jobsMax }: State): Reply | undefined {
   if (jobs.pool.count < jobsMax) return undefined;
-  const more = jobsMax < limits.jobsGrownMax ? "raise the limit with `pawl cluster grow`" : "start another cluster";
-  return refused("capacity", `all ${jobsMax} jobs are in use; delete some, or ${more}`);
+  if (jobsMax < limits.jobsGrownMax) return refused("too_many_jobs", { max: jobsMax });
+  return refused("too_many_jobs_to_grow", { max: jobsMax });
 }
 
 /** Fills and arms the row of a number that was just taken. */

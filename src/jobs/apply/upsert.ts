@@ -13,7 +13,7 @@ import type { Bulk, CreateMode } from "../bulk.ts";
 import { comparable, decodeDefinition, specDigest, settingsOf, type Definition, type Ended } from "../definition.ts";
 import { branchOf } from "../lineage.ts";
 import { pastBeforeSet } from "../past.ts";
-import { refused, refusedField, refusedJob, stale, type ExistingJob, type RefusedJob, type Reply } from "../reply.ts";
+import { refused, refusedJob, stale, type ExistingJob, type RefusedJob, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { findDeleted, forgetDeleted } from "../tables/job-ids.ts";
@@ -81,7 +81,7 @@ export function applyUpserts(state: State, bulk: Bulk, index: number): Reply {
   const seen = state.withdrawn.size > 0 || bulk.schedules.some(isSeriesText) ? new Set<string>() : undefined;
   for (const [at, request] of requests.entries()) {
     const { jobId } = request.added;
-    const repeat = seen?.has(jobId) ? refused("unprocessable", `a batch with rrule or before can't set ${jobId} twice`) : undefined;
+    const repeat = seen?.has(jobId) ? refused("set_twice", { jobId }) : undefined;
     seen?.add(jobId);
     const problem = repeat ?? (bulk.mode?.declaresType ? typeProblem(state, request.spec.class) : undefined);
     const outcome = problem ?? upsert(state, request, index);
@@ -186,7 +186,7 @@ function withKeptLabels(state: State, { job, spec: old }: UpsertTarget, request:
 
 function labelsProblem(state: State, spec: SpecSettings): Reply | undefined {
   if (Object.keys(spec.labels).length <= limits.labelsMax || !supports(state, "keptLabels")) return undefined;
-  return refusedField("labels", `a job can have ${limits.labelsMax} labels, including those that it keeps; remove some with an update`);
+  return refused("too_many_labels", { max: limits.labelsMax });
 }
 
 function upsert(state: State, asked: Request, index: number): Outcome {
@@ -263,23 +263,23 @@ function outcomeWithoutChange(state: State, { job, ended, definition, spec, last
   if (problem !== undefined) return problem;
   const manager = managerOf(state, jobId, uid);
   if (manager !== undefined && splitScheduleSet(manager) === undefined) {
-    return refused("exists", `job ${jobId} is managed by \`pawl apply\` as ${manager}; change it in its file`);
+    return refused("managed_by_apply", { jobId, manager });
   }
   const digest = ended?.outline?.other?.digest;
   const mayBeUnchanged = wanted.schedule.kind !== "at" && (manager === undefined || supports(state, "scheduleRollbacks"));
   if (mayBeUnchanged && (digest ? digest === specDigest(jobId, wantedJson) : comparable(definition.specJson) === comparable(wantedJson))) {
     return { status: "unchanged", afterMs: lastAtMs, ordinal: ended?.ordinal ?? state.jobs.history(job) };
   }
-  if (manager !== undefined) return refused("exists", `job ${jobId} is managed by \`${managerText(manager)}\`; change it in that list`);
+  if (manager !== undefined) return refused("managed_by_set", { jobId, call: managerText(manager) });
   if (job === 0 && lastAtMs > state.clockMs + MINUTE_MS) {
-    return refused("conflict", `job ${jobId} last ran while the cluster's clock was ahead; delete it, and then submit it again`);
+    return refused("ran_while_clock_ahead", { jobId });
   }
   return kindProblem(spec, wanted);
 }
 
 function kindProblem(...specs: readonly SpecSettings[]): Reply | undefined {
   if (specs.every((spec) => isTimed(spec.schedule) && spec.class.everyNode !== true)) return undefined;
-  return refusedField("if_exists", "replace can't change a job with depends_on, alert or every_node; update it, or delete it first");
+  return refused("not_replaceable");
 }
 
 function roomProblem(state: State, target: UpsertTarget, { added, spec }: Request): Reply | undefined {

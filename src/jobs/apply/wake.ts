@@ -22,6 +22,7 @@ import { isSameJob, redefine } from "./applychanges.ts";
 import { openLog } from "../workflows/log-lifetime.ts";
 import { releaseHeld } from "../families/holds.ts";
 import { limits } from "../../limits.ts";
+import { clause, type Phrase } from "../refusals.ts";
 
 const NAMED_MAX = 10;
 
@@ -33,12 +34,12 @@ export function selectedWait({ status }: Selection): WaitKind {
 export function applyWake(state: State, body: ByteReader, index: number): Reply {
   const { live } = state;
   const sequence = body.u48();
-  if (sequence === 0 || sequence > state.lastSequence) return refused("not_found", "no such execution");
+  if (sequence === 0 || sequence > state.lastSequence) return refused("no_such_execution");
   const slot = live.find(sequence);
-  if (slot === 0) return refused("conflict", "the run has already finished");
+  if (slot === 0) return refused("run_finished");
   if (live.state[slot] !== liveState.sleeping) {
-    if (!supports(state, "wakeAnyWait")) return refused("conflict", "the run isn't sleeping");
-    if (live.state[slot] !== liveState.retrying) return refused("conflict", "the run isn't sleeping or waiting to retry");
+    if (!supports(state, "wakeAnyWait")) return refused("run_not_sleeping");
+    if (live.state[slot] !== liveState.retrying) return refused("run_not_waiting");
   }
   const name = body.left > 0 ? body.string() : undefined;
   const job = live.job[slot] as number;
@@ -46,7 +47,7 @@ export function applyWake(state: State, body: ByteReader, index: number): Reply 
   if (name === undefined && releaseHeld(state, job)) return woken;
   const isDue = (live.timerAtMs[slot] as number) <= state.clockMs;
   const problem = isDue && name === undefined ? undefined : wakeProblem(state, slot, name);
-  if (problem !== undefined) return { kind: "refused", code: "conflict", message: `the run ${problem}`, field: "wait" };
+  if (problem !== undefined) return refused("wait_not_ended", { problem });
   if (!isDue || name !== undefined) wakeRun(state, slot, name);
   releaseHeld(state, job);
   return woken;
@@ -58,11 +59,11 @@ export function applyWakeJob(state: State, body: ByteReader, index: number): Rep
   const only = body.string();
   if (!isSameJob(state, jobId, ref)) return stale;
   const { job } = ref;
-  if (job === 0) return refused("not_found", "no such job");
+  if (job === 0) return refused("no_such_job");
   if (releaseHeld(state, job)) return { kind: "done", status: "woken", jobId, sequence: undefined, index };
-  if (!canWake(state, job)) return refused("conflict", `${jobId} ${delayObstacle(state, job)}`);
+  if (!canWake(state, job)) return refused("job_not_woken", { jobId, obstacle: delayObstacle(state, job) ?? NO_WAITING_RUN });
   const waits = [...waitsOf(state, job)].filter(([, kind]) => only === "" || kind === only);
-  if (waits.length === 0) return refused("conflict", `${jobId} isn't ${only}, so it wasn't woken`);
+  if (waits.length === 0) return refused("other_wait", { jobId, status: only });
   for (const [each, kind] of waits) endWait(state, each, kind);
   return { kind: "done", status: "woken", jobId, sequence: undefined, index };
 }
@@ -105,15 +106,15 @@ function nextWaiting(state: State, from: number, kind: "retrying" | "sleeping", 
 }
 
 /** Why a workflow's run can't be woken, as the rest of a sentence about it. */
-function wakeProblem(state: State, slot: number, name: string | undefined): string | undefined {
-  if (!isWorkflow(state, slot)) return name === undefined ? undefined : "isn't a workflow, so its wait takes no name";
+function wakeProblem(state: State, slot: number, name: string | undefined): Phrase | undefined {
+  if (!isWorkflow(state, slot)) return name === undefined ? undefined : clause("takes_no_name");
   if (name === undefined && state.live.state[slot] !== liveState.sleeping) return undefined;
   const pending = pendingWaits(state, slot, logOf(state, slot) as StepLog);
   if (waitsToWake(pending, name).length > 0 || (name === undefined && pending.length === 0)) return undefined;
   const names = byDeadline(pending).map((wait) => wait.name);
-  if (names.length === 0) return "has no sleep or timeout to end";
-  const why = name === undefined ? "waits for a signal or a child" : `has no sleep or timeout named ${name}`;
-  return `${why}; name the wait that should end: ${names.slice(0, NAMED_MAX).join(", ")}`;
+  if (names.length === 0) return clause("has_no_timer");
+  const waits = names.slice(0, NAMED_MAX).join(", ");
+  return name === undefined ? clause("has_other_waits", { waits }) : clause("has_no_such_timer", { name, waits });
 }
 
 function wakeRun(state: State, slot: number, name?: string): void {
@@ -139,25 +140,25 @@ function wakeRun(state: State, slot: number, name?: string): void {
   state.woken++;
 }
 
-const NO_WAITING_RUN = "has no run that is sleeping or waiting to retry";
+const NO_WAITING_RUN = clause("has_no_waiting_run");
 
 /** Why the job has no delay that can be ended, as the rest of a sentence about it. */
-function delayObstacle(state: State, job: number): string | undefined {
+function delayObstacle(state: State, job: number): Phrase | undefined {
   const { jobs, live } = state;
   const dueMs = jobs.dueAtMs[job] as number;
-  if (state.classOf(job).spec.everyNode === true) return `${NO_WAITING_RUN}, and runs on every node, so only an update can move its time`;
+  if (state.classOf(job).spec.everyNode === true) return clause("is_on_every_node");
   const newest = jobs.liveHead[job] as number;
   const unnamed = live.state[newest] === liveState.sleeping ? wakeProblem(state, newest, undefined) : undefined;
-  if (unnamed !== undefined) return `has a run that ${unnamed}`;
+  if (unnamed !== undefined) return clause("has_run_that", { problem: unnamed });
   if (!jobs.has(job, jobFlags.oneShot) || jobs.has(job, jobFlags.held)) return NO_WAITING_RUN;
   // Beside a triggered run, the scheduled one would do the same work at once, or be skipped as an overlap.
-  if (newest !== 0 && !live.isReplaced(newest)) return `is already ${state.occupies(newest) ? "running" : "due"}`;
-  if (jobs.has(job, jobFlags.paused)) return "is paused; resume it first";
-  if (dueMs <= earliestDueMs(state, job)) return "is already due";
-  if (state.skips.ofNext(job, dueMs) !== undefined) return "is set to skip its run; undo that first";
+  if (newest !== 0 && !live.isReplaced(newest)) return state.occupies(newest) ? clause("is_running") : clause("is_due");
+  if (jobs.has(job, jobFlags.paused)) return clause("is_paused");
+  if (dueMs <= earliestDueMs(state, job)) return clause("is_due");
+  if (state.skips.ofNext(job, dueMs) !== undefined) return clause("is_skipping");
   // The next apply would restore the file's time, and so run the job again.
   const { jobId, uid } = definitionOf(state, job);
-  return managerOf(state, jobId, uid) === undefined ? undefined : "is managed by `pawl apply`; change its time in its file";
+  return managerOf(state, jobId, uid) === undefined ? undefined : clause("is_managed");
 }
 
 function earliestDueMs({ jobs, clockMs }: State, job: number): number {

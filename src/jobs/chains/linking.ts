@@ -5,7 +5,7 @@ import { supports } from "../../base/state-versions.ts";
 import { KEPT, type EndRef } from "../about.ts";
 import { decodeDefinition, lastEndingOf, settingsOf, type Ended } from "../definition.ts";
 import { endings } from "../history.ts";
-import { refused, refusedField, type Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import { countingEnds, type AfterSpec, type AlertSpec, type UpstreamSpec } from "../../definition/spec.ts";
 import type { State } from "../state.ts";
 import { findDeadLetter } from "../dead-letters/table.ts";
@@ -35,16 +35,16 @@ export function tieProblem(
   if (when === undefined) return undefined;
   if (when.kind === "alert") {
     const isFull = state.alerts.rows.size >= limits.alertsMax;
-    return isFull ? refused("capacity", `there are ${limits.alertsMax} alerts, which is all that fit; delete one`) : undefined;
+    return isFull ? refused("too_many_alerts", { max: limits.alertsMax }) : undefined;
   }
   const { upstreams } = when;
-  if (new Set(upstreams.map((each) => each.jobId)).size < upstreams.length) return invalid("names a job twice");
-  if (upstreams.length === 0 || upstreams.length > limits.upstreamsMax) return invalid(`names 1 to ${limits.upstreamsMax} jobs`);
+  if (new Set(upstreams.map((each) => each.jobId)).size < upstreams.length) return refused("upstream_twice");
+  if (upstreams.length === 0 || upstreams.length > limits.upstreamsMax) return refused("upstream_count", { max: limits.upstreamsMax });
   if (state.links.count + pending.edges + upstreams.length > limits.dependenciesMax) {
-    return refused("capacity", `all ${limits.dependenciesMax} dependencies between jobs are in use`);
+    return refused("too_many_dependencies", { max: limits.dependenciesMax });
   }
   for (const each of upstreams) {
-    const problem = each.jobId === jobId ? invalid("a job cannot run after itself") : upstreamProblem(state, each, find, pending);
+    const problem = each.jobId === jobId ? refused("own_upstream") : upstreamProblem(state, each, find, pending);
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -53,17 +53,13 @@ export function tieProblem(
 function upstreamProblem(state: State, { jobId }: UpstreamSpec, find: JobFinder, pending: PendingLinks): Reply | undefined {
   const job = find(jobId);
   if (job !== 0) {
-    if (state.classOf(job).spec.everyNode === true) return invalid(`${jobId} runs on every node, so no job can run after it`);
+    if (state.classOf(job).spec.everyNode === true) return refused("every_node_upstream", { jobId });
     const isFull = state.links.followersOf(job).length + (pending.followers.get(job) ?? 0) >= limits.dependantsMax;
-    return isFull ? refused("capacity", `${limits.dependantsMax} jobs run after ${jobId}, which is all that can`) : undefined;
+    return isFull ? refused("too_many_dependants", { max: limits.dependantsMax, jobId }) : undefined;
   }
   const ended = findEnded(state, jobId);
-  if (ended === undefined || ended.status === "cancelled") return invalid(`there is no job ${jobId}; make it first`);
+  if (ended === undefined || ended.status === "cancelled") return refused("no_such_upstream", { jobId });
   return findDeadLetter(state, jobId) === undefined ? undefined : reviveProblem(state, ended);
-}
-
-function invalid(why: string): Reply {
-  return refusedField("depends_on", why);
 }
 
 /** Links a job to its upstream jobs, or an alert to its events. Call it after filling in the row and before setting a due time. */

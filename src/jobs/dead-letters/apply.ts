@@ -40,19 +40,21 @@ import { managerOf } from "../managed/table.ts";
 import { enlargeRuns, specWithLargeValues } from "../../migrations/enlarged-runs.ts";
 import { roomFor } from "../apply/newjob.ts";
 import { reclass } from "../apply/reclass.ts";
+import type { Phrase } from "../refusals.ts";
+import { frozenText } from "../../migrations/old-refusals.ts";
 
 function targetLetter(state: State, jobId: string, sequence: number): DeadLetterRow | Reply {
   const letter = findDeadLetter(state, jobId);
   if (letter === undefined) {
     const known = findJob(state, jobId) !== 0 || findEnded(state, jobId) !== undefined;
-    if (!known) return refused("not_found", "no such job");
+    if (!known) return refused("no_such_job");
     if (state.everyNode.isParent(findJob(state, jobId))) {
-      return refused("conflict", `${jobId} runs on every node, and its failures belong to its copies: name one, like ${jobId}@NODE`);
+      return refused("failures_of_copies", { jobId });
     }
-    return refused("conflict", `the newest execution of ${jobId} did not fail, or somebody has decided about it already`);
+    return refused("nothing_to_redrive", { jobId });
   }
   if (sequence === 0 || sequence === letter.sequence) return letter;
-  return refused("superseded", `a newer execution of ${jobId} has failed since; only the newest one can be run again`);
+  return refused("failed_since", { jobId });
 }
 
 export function applyRedrive(state: State, body: ByteReader, index: number): Reply {
@@ -70,7 +72,8 @@ export function redrive(state: State, jobId: string, requested: number, index: n
   const choice = withSteps(state, jobId, letter, asked);
   const problem = redriveProblem(state, jobId, letter, choice);
   if (problem !== undefined) return problem;
-  const warning = supports(state, "continuedRuns") ? undefined : redriveWarning(state, jobId, letter, choice);
+  const word = (phrase: Phrase): string => frozenText(phrase, state.version);
+  const warning = supports(state, "continuedRuns") ? undefined : redriveWarning(state, jobId, letter, choice, word);
   const sequence = state.live.sequence[rerun(state, jobId, letter, withRepeatedCalls(state, jobId, letter, choice))] as number;
   releaseIfResumed(state, familyOf(state, sequence));
   state.redriven++;
@@ -136,17 +139,17 @@ export function rerun(state: State, jobId: string, letter: DeadLetterRow, choice
 
 export function redriveProblem(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): Reply | undefined {
   const found = findJob(state, jobId);
-  if (hasRunToCome(state, found)) return refused("superseded", `${jobId} was set again after it failed, so it will run anyway`);
+  if (hasRunToCome(state, found)) return refused("set_again", { jobId });
   const isPutBack = wasPutBack(state, found, letter.sequence);
   if (isPutBack && state.alerts.rows.get(found)?.events.length === 0) {
-    return refused("conflict", `${jobId} has nothing to redrive: the events are already in a newer message, or were dropped by a pause`);
+    return refused("events_moved_on", { jobId });
   }
   if (isPutBack && choice.steps === "resume" && letter.steps !== undefined) {
-    return refused("conflict", `${jobId} can't resume, because an alert's next message may have other events; start fresh`);
+    return refused("alert_cannot_resume", { jobId });
   }
   const ended = found === 0 ? findEnded(state, jobId) : undefined;
   // The job may be gone: state version 2 could purge a finished job but leave its dead letter behind.
-  if (found === 0 && ended === undefined) return refused("not_found", "no such job");
+  if (found === 0 && ended === undefined) return refused("no_such_job");
   const definition = ended ? decodeDefinition(ended.definition) : definitionOf(state, found);
   return (
     everyNodeProblem(state, jobId, ended) ??
@@ -168,16 +171,15 @@ export function hasRoomToRerun(state: State, jobId: string): boolean {
 /** Refuses to redrive an every-node parent or an orphaned copy. State version 3 could leave dead letters for both. */
 function everyNodeProblem(state: State, jobId: string, ended: Ended | undefined): Reply | undefined {
   if (!supports(state, "trackedCopies")) return undefined;
-  const aside = "set the dead letter aside instead";
   const isParent = state.everyNode.isParent(findJob(state, jobId));
-  if (isParent) return refused("conflict", `${jobId} now runs on every node; trigger it, or ${aside}`);
+  if (isParent) return refused("now_on_every_node", { jobId });
   const parentId = splitCopyId(jobId)?.parentId;
   if (parentId === undefined || ended === undefined) return undefined;
   const [live, finished] = [findJob(state, parentId), findEnded(state, parentId)];
   const kept = finished === undefined || finished.status === "cancelled" ? undefined : decodeDefinition(finished.definition);
   const parent = live === 0 ? kept : definitionOf(state, live);
   const isOwn = parent !== undefined && settingsOf(parent).class.everyNode === true && parent.uid <= decodeDefinition(ended.definition).uid;
-  return isOwn ? undefined : refused("conflict", `${parentId} was deleted, or no longer runs on every node; ${aside}`);
+  return isOwn ? undefined : refused("copy_orphaned", { parentId });
 }
 
 export function applyAside(state: State, body: ByteReader, index: number): Reply {
@@ -228,10 +230,10 @@ function readExtras(state: State, letter: DeadLetterRow): About | undefined {
 export function applyMute(state: State, body: ByteReader, index: number): Reply {
   const ref = takeRef(body);
   const untilMs = body.f64();
-  if (ref.job === 0) return refused("not_found", "no such job");
+  if (ref.job === 0) return refused("no_such_job");
   if (!state.jobs.is(ref.job, ref.generation, ref.revision)) return stale;
   const alert = state.alerts.rows.get(ref.job);
-  if (alert === undefined) return refused("conflict", "only an alert can be muted");
+  if (alert === undefined) return refused("not_an_alert");
   state.alerts.set(ref.job, { ...alert, mutedUntilMs: untilMs });
   return { kind: "done", status: "muted", jobId: undefined, sequence: undefined, index };
 }
@@ -250,10 +252,9 @@ function enlargingProblem(state: State, job: number, definition: Definition, cho
   const text = enlargedClass(state, definition, choice);
   if (text === undefined) return undefined;
   const { jobId, uid } = definition;
-  const instead = (what: string, how: string): Reply => refused("conflict", `${jobId} ${what}; ${how} large_values, and then redrive it`);
-  if (managerOf(state, jobId, uid) !== undefined) return instead("is defined in a file or a set of schedules", "give it there");
-  if (splitCopyId(jobId) !== undefined) return instead("is a copy of an every-node job", "update that job with");
-  if (job !== 0 && !state.jobs.has(job, jobFlags.oneShot)) return instead("has further runs", "update it with");
+  if (managerOf(state, jobId, uid) !== undefined) return refused("enlarging_managed", { jobId });
+  if (splitCopyId(jobId) !== undefined) return refused("enlarging_copy", { jobId });
+  if (job !== 0 && !state.jobs.has(job, jobFlags.oneShot)) return refused("enlarging_recurring", { jobId });
   return roomFor(state, classFits(state, text), true);
 }
 

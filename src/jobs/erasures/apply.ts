@@ -55,10 +55,10 @@ export function applyErase(state: State, body: ByteReader, index: number): Reply
     return done;
   }
   const changed = jobs.find((job) => !isAsPlanned(state, job));
-  if (changed !== undefined) return refused("conflict", `${changed.jobId} changed while it was being erased; try again`);
+  if (changed !== undefined) return refused("changed_during_erasure", { jobId: changed.jobId });
   const runs = jobs.flatMap((job) => job.runs);
   if (erasures.size + Math.max(1, jobs.length) + runs.length > erasureLimits.pendingMax) {
-    return refused("capacity", "too many erasures aren't wiped yet; `pawl job erasures` shows which members they wait for");
+    return refused("too_many_erasures");
   }
   const { jobIds = [], bodies = [], ordinals = [], sequences = [], isUrgent: wasUrgent = false } = erasures.rows.get(index) ?? {};
   const askers = [...(erasures.rows.get(index)?.askedIn ?? []), ...askedIn];

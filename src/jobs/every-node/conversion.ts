@@ -28,14 +28,14 @@ function backfillProblem({ operations, jobs }: State, rows: readonly number[]): 
     return isOfJob && endedAtMs === 0 ? [number] : [];
   });
   if (running.length === 0) return undefined;
-  return refused("conflict", `every_node can't change while operation ${Math.min(...running)} backfills the job; wait, or cancel it`);
+  return refused("converting_during_backfill", { number: Math.min(...running) });
 }
 
 /** Refuses to unset `every_node` while too many copies are running, because the job's overlap policy wouldn't count their runs. */
 function runningProblem(state: State, parent: number, spec: ClassSpec): Reply | undefined {
   const running = state.everyNode.copiesOf(parent).reduce((sum, copy) => sum + runningOf(state, copy), 0);
   if (running < ownMax(spec)) return undefined;
-  return refused("conflict", "every_node can't be unset while its copies run; pause the job, and try again when they have finished");
+  return refused("copies_running");
 }
 
 /** Returns the most recent due time among the job's copies, or 0. The time is adjusted to use the parent job's jitter. */

@@ -287,7 +287,7 @@ export function triggerCopies(state: State, parent: number, trigger: (copy: JobR
   if (!hasRunRoom(state, parent, copies.length)) return noRunRoom(state);
   const repeats = supports(state, "wakeAnyWait") ? triggerRepeats(state, parent) : undefined;
   const [first] = copies.map((copy) => trigger(refOfJob(state, copy)));
-  if (first === undefined) return refused("conflict", `${jobId} has no node to run on: none matches it, or all its copies are paused`);
+  if (first === undefined) return refused("no_node_for_copy", { jobId });
   return first.kind === "done" ? { ...first, jobId, ...(repeats && { repeats }) } : first;
 }
 

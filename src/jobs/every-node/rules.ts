@@ -12,11 +12,12 @@ import { classFits, scheduleFits } from "../policies.ts";
 import { quotaProblem, roomFor, tableIsFull } from "../apply/newjob.ts";
 import type { DefinitionFields, JobRef } from "../command.ts";
 import { specOf } from "../definition.ts";
-import { refused, refusedField, type Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import type { NodeRow } from "../tables/nodes.ts";
+import { refusal, type NamedRefusal } from "../refusals.ts";
 
 /** The leader's changes to copies, batched in one command. */
 export type CopiesOrder = {
@@ -85,15 +86,15 @@ export function copyFields(state: State, parent: number, node: string, paused?: 
 
 export function copyProblem(state: State, parent: number, node: string): Reply | undefined {
   const { everyNode, jobs, classes } = state;
-  if (everyNode.copies.size >= limits.copiesMax) return refused("capacity", `the cluster can have up to ${limits.copiesMax} job copies`);
+  if (everyNode.copies.size >= limits.copiesMax) return refused("too_many_copies", { max: limits.copiesMax });
   if (everyNode.countOf(parent) >= limits.copiesPerJobMax) {
-    return refused("capacity", `a job can have up to ${limits.copiesPerJobMax} copies`);
+    return refused("too_many_copies_of_job", { max: limits.copiesPerJobMax });
   }
   const full = tableIsFull(state) ?? quotaProblem(state, classes.text(jobs.class[parent] as number));
   if (full !== undefined) return full;
   const fields = copyFields(state, parent, node);
   const hasId = (job: number): boolean => jobs.pool.has(job) && definitionOf(state, job).jobId === fields.jobId;
-  if (jobs.ids.find(hashText(fields.jobId), hasId) !== 0) return refused("exists", `an earlier ${fields.jobId} is being redriven`);
+  if (jobs.ids.find(hashText(fields.jobId), hasId) !== 0) return refused("copy_being_redriven", { jobId: fields.jobId });
   const { shared } = splitText(fields.scheduleText);
   const problem = roomFor(state, classFits(state, fields.classText), shared === "" || scheduleFits(state, shared));
   return problem ?? calendarProblem(state, shared, true);
@@ -103,18 +104,17 @@ export function copyProblem(state: State, parent: number, node: string): Reply |
 export function parentProblem({ everyNode, jobs }: State, text: string, specSize: number, job: number, ahead = 0): Reply | undefined {
   if (!runsOnEveryNode(text) || everyNode.isPassingOn) return undefined;
   if (job !== 0 && jobs.has(job, jobFlags.follows | jobFlags.followed)) {
-    return refusedField("every_node", "a job that is part of a chain can't run on every node");
+    return refused("chained_every_node");
   }
   const tooLarge = whyTooLargeToCopy(specSize);
-  if (tooLarge !== undefined) return refused("too_large", tooLarge);
+  if (tooLarge !== undefined) return { kind: "refused", ...tooLarge };
   if (everyNode.isParent(job) || everyNode.parents.size + ahead < limits.everyNodeJobsMax) return undefined;
-  return refused("capacity", `up to ${limits.everyNodeJobsMax} jobs can run on every node; delete one first`);
+  return refused("too_many_every_node_jobs", { max: limits.everyNodeJobsMax });
 }
 
-export function whyTooLargeToCopy(specSize: number): string | undefined {
+export function whyTooLargeToCopy(specSize: number): NamedRefusal | undefined {
   if (specSize <= limits.everyNodeJobMaxBytes) return undefined;
-  const most = `a job that runs on every node can have up to ${limits.everyNodeJobMaxBytes} bytes, because each node gets a copy`;
-  return `${most}; this one has ${specSize}`;
+  return refusal("too_large_to_copy", { max: limits.everyNodeJobMaxBytes, bytes: specSize });
 }
 
 /** Whether a class's JSON sets `everyNode`. A substring search is safe, because quotes inside string values are escaped. */
@@ -127,9 +127,8 @@ export function firstCopyProblem(state: State, text: string, count: number): Rep
   if (!supports(state, "trackedCopies") || !runsOnEveryNode(text) || state.everyNode.isPassingOn) return undefined;
   const { namespace = "default" } = JSON.parse(text) as ClassSpec;
   const { jobs, most } = state.groups.quotas === 0 ? { jobs: 0, most: Number.POSITIVE_INFINITY } : state.groups.space(namespace);
-  const why = "each node's copy counts as a job, and there is no room for one";
-  if (jobs + count > most) return refused("capacity", `${why}: ${namespace} may have ${most} jobs; delete some, or raise its limit`);
-  return state.jobs.pool.count + count > state.jobsMax ? refused("capacity", `${why}: the cluster may have ${state.jobsMax}`) : undefined;
+  if (jobs + count > most) return refused("no_room_for_copy_in_namespace", { namespace, max: most });
+  return state.jobs.pool.count + count > state.jobsMax ? refused("no_room_for_copy", { max: state.jobsMax }) : undefined;
 }
 
 /** Returns a copy's node, provided that the node has a session, isn't draining, and can currently run the job's type. */

@@ -29,6 +29,7 @@ import { inherit } from "./inheritance.ts";
 import { ancestorsFrom, findChild } from "./relatives.ts";
 import { isAbandoned, mustStartOver, startOverAdvice } from "./resumes.ts";
 import { callsToStartOver } from "./redrives.ts";
+import { frozenText } from "../../migrations/old-refusals.ts";
 
 type Call = { readonly jobId: string; readonly family: Family; readonly link: ParentLink; readonly deadlineMs: number | undefined };
 /** A call that is blocked waits, and is repeated. A problem fails the run. One that `isResumable` counts as the call's own failure. */
@@ -103,17 +104,20 @@ function beginChild(state: State, call: Call, spec: JobSpec): Obstacle {
   if (letter !== undefined) {
     const retry = isNamed ? callsToStartOver(state, letter) : undefined;
     const reply = redrive(state, jobId, 0, state.appliedIndex, { steps: "resume", retry, isByParent: true });
-    if (reply.kind === "refused") return reply.code === "capacity" ? { blocked: reply.message } : { problem: reply.message };
+    if (reply.kind === "refused") {
+      const text = frozenText(reply, state.version);
+      return reply.code === "capacity" ? { blocked: text } : { problem: text };
+    }
   }
   const { job } = findChild(state, link.root, link.name);
   if (job !== 0) return void adoptChild(state, state.families.find(family.root) as Family, job, link, deadlineMs);
   if (!isNamed && mustStartOver(state, family, link.name, spec.namespace)) {
-    return { problem: startOverAdvice("the run", [link.name]), isResumable: true };
+    return { problem: frozenText(startOverAdvice("the run", [link.name]), state.version), isResumable: true };
   }
   if (!(isNamed && isAbandoned(state, jobId, spec.namespace)) && isTaken(state, findJob(state, jobId), jobId) !== undefined)
     return { problem: `its child's id is taken; delete the job ${jobId}, and redrive this run` };
   const full = roomProblem(state, call, spec);
-  return full?.kind === "refused" ? { blocked: full.message } : void addChild(state, call, spec);
+  return full?.kind === "refused" ? { blocked: frozenText(full, state.version) } : void addChild(state, call, spec);
 }
 
 /** Parents that have used up the room could never finish, so each may have one child beyond it (capacity.ts). */

@@ -37,7 +37,7 @@ export function applyAnyCancel(state: State, body: ByteReader, index: number): R
 export function cancelFailed(state: State, jobId: string, sequence: number, index: number, isDry = false): Reply | undefined {
   const [letter, job] = [findDeadLetter(state, jobId), findJob(state, jobId)];
   if (state.jobs.has(job, jobFlags.held)) return awaitedByOthers(jobId);
-  if (letter?.sequence !== sequence || job !== 0) return refused("superseded", `${jobId} was redriven or set aside in the meantime`);
+  if (letter?.sequence !== sequence || job !== 0) return refused("letter_handled", { jobId });
   if (isDry) return undefined;
   const reply = endFailed(state, jobId, letter, index);
   if (reply.kind === "done") keepId(state, jobId);
@@ -81,7 +81,7 @@ function resumeIfPaused(state: State, ref: JobRef, jobId: string, letter: DeadLe
 }
 
 function awaitedByOthers(jobId: string): Reply {
-  return refused("has_dependants", `other jobs wait for a redrive of ${jobId}; delete them first`);
+  return refused("redrive_awaited", { jobId });
 }
 
 /** A workflow is resumed and cancelled in one entry, which gives it its onCancel and cancels its descendants. */

@@ -114,5 +114,5 @@ export function undecidedProblem(state: State, found: number, jobId: string): Re
   const job = found || findDeleted(state, jobId);
   const isUndecided = found === 0 ? state.ties.has(job, "isIdUndecided") : isBeingCancelled(state, job) && mayKeepId(state, job);
   if (!isUndecided || ownRuns(state, job).some((slot) => hasSteps(state, slot))) return undefined;
-  return refused("conflict", `job ${jobId} is being cancelled, and its attempt may still complete; try again once that has ended`);
+  return refused("being_cancelled", { jobId });
 }

@@ -9,7 +9,7 @@ import { abilityBit } from "../abilities.ts";
 import type { RedriveChoice } from "../commandtypes.ts";
 import { decodeDefinition, lastEndingOf, settingsOf } from "../definition.ts";
 import { endings } from "../history.ts";
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import type { DeadLetterRow } from "../dead-letters/table.ts";
 import { findEnded } from "../tables/endedrows.ts";
@@ -23,10 +23,11 @@ import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retried
 import { callsStoppedBy } from "./stops.ts";
 import { isStepTooLarge, STEP_NOT_STORED } from "../../definition/large-values.ts";
 import { CHILD_NEEDS_ROOM, needsLargeValues, STEP_NEEDS_ROOM, STEP_TOO_LARGE } from "../../migrations/large-values.ts";
+import { clause, wording, type Phrase } from "../refusals.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
-  readonly reason?: string | undefined;
+  readonly reason?: Phrase | undefined;
   /** Whether a redrive by id needs force even before state version 8. */
   readonly needsForce: boolean;
   /** The step or call that failed the run, if resuming would only throw its stored error again. */
@@ -48,7 +49,7 @@ export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow,
   const { retry = [], isByParent = false } = choice;
   const isLeftBehind = letter.parent !== undefined && !isByParent && !isAwaited(state, letter.parent);
   const refusal = isLeftBehind
-    ? `its parent ${leftText(state)}`
+    ? clause("parent_went_on")
     : ownReason(letter, (choice.hasLargeValues === true || supports(state, "oneSizeLimit")) && !isChildTooLarge(state, letter));
   const needsForce = refusal !== undefined;
   if (isByParent || !supports(state, "families")) return { reason: refusal, needsForce };
@@ -64,11 +65,6 @@ export function judgeRedrive(state: State, jobId: string, letter: DeadLetterRow,
   const finalFailure = sequels.length > 0 ? fault?.name : undefined;
   const isRepair = choice.force === true && choice.isBulk !== true && !isStuck;
   return { reason: reason ?? sequels[0] ?? forced, needsForce, finalFailure, cancelled, ...(isRepair ? { repeated: lost } : { lost }) };
-}
-
-/** The workflow may have caught the failure, or been cancelled. A bulk operation stores this text. */
-function leftText(state: State): string {
-  return supports(state, "namedCancels") ? "no longer waits for it" : "has gone on without it";
 }
 
 /** The choice, with the calls that its force starts over. */
@@ -89,19 +85,19 @@ function failedRun({ steps }: State, sequence: number): FailedRun {
   return { log, stored, retried: retriedOnResume(log, stored) };
 }
 
-function ownReason({ steps, error }: DeadLetterRow, getsRoom = false): string | undefined {
+function ownReason({ steps, error }: DeadLetterRow, getsRoom = false): Phrase | undefined {
   if (steps?.isWorkflow !== true) return undefined;
-  if (steps.hasHook === true) return "it has an onFailure hook";
+  if (steps.hasHook === true) return clause("has_hook");
   // No `catch` sees that a value is too large, so nothing has compensated for it.
   if (getsRoom && needsLargeValues(error)) return undefined;
-  return steps.failed === undefined && steps.count > 0 && steps.isPromoted !== true ? "its error came from outside a step" : undefined;
+  return steps.failed === undefined && steps.count > 0 && steps.isPromoted !== true ? clause("failed_outside_step") : undefined;
 }
 
 /** A service that has refunded would take the same key for the charge that it has already made. A run with steps must choose anyway. */
-function plainHookReason(state: State, jobId: string, { steps, sequence }: DeadLetterRow): string | undefined {
+function plainHookReason(state: State, jobId: string, { steps, sequence }: DeadLetterRow): Phrase | undefined {
   if (steps?.isWorkflow === true || (steps?.count ?? 0) > 0 || !supports(state, "continuedRuns")) return undefined;
   const id = hookId(jobId, "onFailure", sequence);
-  return findJob(state, id) !== 0 || findEnded(state, id) !== undefined ? "it has an onFailure hook" : undefined;
+  return findJob(state, id) !== 0 || findEnded(state, id) !== undefined ? clause("has_hook") : undefined;
 }
 
 /** Whether the parent has failed too, and would retry this call when it resumes. */
@@ -114,14 +110,15 @@ function retriedCalls(state: State, { sequence, job }: Ancestor): LoggedStep[] {
 }
 
 /** The parent is known to await the child. */
-function ancestorReason(state: State, link: ParentLink): string | undefined {
+function ancestorReason(state: State, link: ParentLink): Phrase | undefined {
   let below: Ancestor | undefined;
   for (const ancestor of ancestorsFrom(state, link.root)) {
-    const who = `${below ? "an ancestor" : "its parent"} (run ${executionId(state.idSpace, ancestor.sequence || ancestor.root)})`;
-    if (below !== undefined && !wouldResume(state, ancestor, below)) return `${who} ${leftText(state)}`;
+    const runId = executionId(state.idSpace, ancestor.sequence || ancestor.root);
+    const who = below ? clause("an_ancestor", { runId }) : clause("its_parent", { runId });
+    if (below !== undefined && !wouldResume(state, ancestor, below)) return clause("ancestor_went_on", { who });
     const { abilities = 0, fault } = required(state.steps.find(ancestor.sequence)).extras ?? {};
-    if ((abilities & abilityBit.onFailure) !== 0) return `${who} has failed, and has an onFailure hook`;
-    if (fault === undefined) return `the error of ${who} came from outside a step`;
+    if ((abilities & abilityBit.onFailure) !== 0) return clause("ancestor_has_hook", { who });
+    if (fault === undefined) return clause("ancestor_failed_outside_step", { who });
     below = ancestor;
   }
   return undefined;
@@ -138,15 +135,15 @@ function wouldResume(state: State, parent: Ancestor, { sequence }: Ancestor): bo
 }
 
 /** Says how the handler may have compensated for a failure. */
-function sequelOf({ log, stored }: FailedRun, failure: LoggedStep): string | undefined {
+function sequelOf({ log, stored }: FailedRun, failure: LoggedStep): Phrase | undefined {
   const position = stored.indexOf(failure);
   const later = [...stored, ...waitsOf(log)].find(({ kind, after }, at) => isWork(kind) && (after ?? at) > position);
-  if (later !== undefined) return `${later.name} ran after ${failure.name} had failed`;
-  return isCancelledCall(failure) ? undefined : `the run went on without ${failure.name}`;
+  if (later !== undefined) return clause("ran_after_failure", { later: later.name, failed: failure.name });
+  return isCancelledCall(failure) ? undefined : clause("went_on_without", { failed: failure.name });
 }
 
 /** `isStuck` means that a job which would start over was only set aside or cancelled, not deleted. */
-type Descendants = { lost: string[]; cancelled: string[]; isStuck: boolean; forced?: string | undefined; redriven?: string | undefined };
+type Descendants = { lost: string[]; cancelled: string[]; isStuck: boolean; forced?: Phrase | undefined; redriven?: string | undefined };
 
 /** Looks at the descendants that a resume would reach. The search is bounded, and each call checks its own child again. */
 function judgeDescendants(
@@ -171,7 +168,7 @@ function judgeDescendants(
     const child = findChild(state, family.root, name);
     const below = child.letter && judgeDescendants(state, child.letter, [], budget);
     const own = child.letter && (ownReason(child.letter) ?? plainHookReason(state, child.jobId, child.letter));
-    found.forced ??= own ? `its descendant ${child.jobId} has to be resumed first, with force: ${own}` : below?.forced;
+    found.forced ??= own ? clause("descendant_needs_force", { jobId: child.jobId, reason: own }) : below?.forced;
     found.redriven ??= child.job !== 0 || family.late.includes(name) ? child.jobId : below?.redriven;
     if (named.includes(name)) continue;
     if (below ? below.lost.length > 0 : mustStartOver(state, family, name, run.log.namespace)) {
@@ -184,10 +181,7 @@ function judgeDescendants(
 
 /** Refuses a redrive of a workflow that doesn't say how, or that needs a person's judgment. */
 export function workflowRedriveProblem(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice): Reply | undefined {
-  if (letter.steps?.isWorkflow === true && choice.steps === undefined) {
-    const message = `${jobId} is a workflow; say whether to resume or to start fresh`;
-    return { kind: "refused", code: "conflict", message, field: "steps" };
-  }
+  if (letter.steps?.isWorkflow === true && choice.steps === undefined) return refused("is_workflow", { jobId });
   const judgment = judgeRedrive(state, jobId, letter, choice);
   const { reason, needsForce, finalFailure } = judgment;
   const isStrict = supports(state, "continuedRuns");
@@ -196,16 +190,21 @@ export function workflowRedriveProblem(state: State, jobId: string, letter: Dead
   }
   const stored = letter.steps === undefined ? [] : state.steps.stepsOf(required(state.steps.find(letter.sequence)));
   const names = stored.flatMap((step) => (isWork(step.kind) ? `${step.name}${isFailedStep(step) ? " (failed)" : ""}` : []));
-  const more = names.length > NAMED_MAX ? `${names.length - NAMED_MAX} others, ` : "";
-  const ran = names.length === 0 ? "" : ` It ran ${more}${names.slice(-NAMED_MAX).join(", ")}.`;
-  const isPlain = isStrict && reason === plainHookReason(state, jobId, letter);
-  const other = isPlain ? "To run it under a new idempotency key, start fresh. " : "";
-  const advice = finalFailure === undefined || needsForce ? other + CHECK : finalText(finalFailure);
-  const retry = isStrict && finalFailure !== undefined && !needsForce ? `, unless you retry that step by name. ${CHECK}` : "";
-  return { kind: "refused", code: "conflict", message: `${undoneText(jobId, reason)}.${ran} ${advice}${retry}`, field: "force" };
+  const ran = stepsClause(names);
+  if (finalFailure !== undefined && !needsForce) {
+    return isStrict
+      ? refused("undone_with_final_failure", { jobId, reason, ran, step: finalFailure })
+      : refused("undone_with_stored_error", { jobId, reason, ran, step: finalFailure });
+  }
+  const isPlain = isStrict && reason.name === "has_hook" && plainHookReason(state, jobId, letter) !== undefined;
+  return isPlain ? refused("undone_by_hook", { jobId, reason, ran }) : refused("may_be_undone", { jobId, reason, ran });
 }
 
-const CHECK = "Check that, and then redrive it with force";
+function stepsClause(names: readonly string[]): Phrase | "" {
+  if (names.length === 0) return "";
+  const [steps, others] = [names.slice(-NAMED_MAX).join(", "), names.length - NAMED_MAX];
+  return others > 0 ? clause("ran_many_steps", { others, steps }) : clause("ran_steps", { steps });
+}
 
 /** Refuses a redrive that would repeat a descendant's work, could only fail again, or would undo a newer run's work. */
 function repeatProblem(
@@ -218,36 +217,31 @@ function repeatProblem(
   const { lost = [], cancelled = [], redriven } = judged;
   const isStrict = supports(state, "continuedRuns") && choice.force !== true;
   const stuck = isStrict ? [...lost, ...cancelled] : lost;
-  if (stuck.length > 0) return { kind: "refused", code: "conflict", message: startOverAdvice(jobId, stuck), field: "retry" };
+  if (stuck.length > 0) return { kind: "refused", ...startOverAdvice(jobId, stuck) };
   const outdated = isStrict ? outdatedHook(state, jobId, letter) : undefined;
-  if (outdated !== undefined) return { kind: "refused", code: "conflict", message: `${outdated}. ${CHECK}`, field: "force" };
+  if (outdated !== undefined) return refused("hook_outdated", { outdated });
   if (redriven === undefined || choice.force === true || !(choice.isBulk === true || isStrict)) return undefined;
-  return { kind: "refused", code: "conflict", message: `${repeatText(redriven)}; resume ${jobId}, or use force`, field: "force" };
-}
-
-function undoneText(jobId: string, reason: string): string {
-  return `${jobId} may have been undone, because ${reason}`;
-}
-
-function repeatText(descendantId: string): string {
-  return `${descendantId} has been redriven, and starting its ancestor over repeats that work`;
-}
-
-function finalText(name: string): string {
-  return `Resuming won't run ${name} again, so the handler gets the error that was stored`;
+  return refused("descendant_redriven", { descendantId: redriven, jobId });
 }
 
 /** What to know before a redrive, for views. Before state version 8, the reply has it too, in place of a refusal. */
-export function redriveWarning(state: State, jobId: string, letter: DeadLetterRow, choice: RedriveChoice = {}): string | undefined {
+export function redriveWarning(
+  state: State,
+  jobId: string,
+  letter: DeadLetterRow,
+  choice: RedriveChoice = {},
+  word = wording,
+): string | undefined {
   if (choice.isByParent === true || !supports(state, "families")) return undefined;
   const { reason, finalFailure, lost = [], repeated = [], cancelled = [], redriven } = judgeRedrive(state, jobId, letter, choice);
+  const outdated = outdatedHook(state, jobId, letter);
   const sentences = [
-    reason && choice.force !== true && undoneText(jobId, reason),
-    finalFailure && finalText(finalFailure),
-    lost.length + cancelled.length > 0 && startOverAdvice(jobId, [...lost, ...cancelled]),
+    reason && choice.force !== true && `${jobId} may have been undone, because ${word(reason)}`,
+    finalFailure && `Resuming won't run ${finalFailure} again, so the handler gets the error that was stored`,
+    lost.length + cancelled.length > 0 && word(startOverAdvice(jobId, [...lost, ...cancelled])),
     repeated.length > 0 && `A descendant that is gone starts over and repeats its work: ${repeated.slice(0, NAMED_MAX).join(", ")}`,
-    redriven && repeatText(redriven),
-    outdatedHook(state, jobId, letter),
+    redriven && `${redriven} has been redriven, and starting its ancestor over repeats that work`,
+    outdated && word(outdated),
     sizeWarning(state, letter, choice),
   ];
   return sentences.filter(Boolean).join(". ") || undefined;
@@ -269,7 +263,7 @@ function sizeWarning(state: State, letter: DeadLetterRow, { hasLargeValues }: Re
   return hasLargeValues === true ? undefined : STEP_NEEDS_ROOM;
 }
 
-function outdatedHook(state: State, ownId: string, { namespace }: DeadLetterRow): string | undefined {
+function outdatedHook(state: State, ownId: string, { namespace }: DeadLetterRow): Phrase | undefined {
   const { jobs } = state;
   const jobId = hookedJobId(ownId);
   if (jobId === undefined) return undefined;
@@ -280,7 +274,7 @@ function outdatedHook(state: State, ownId: string, { namespace }: DeadLetterRow)
   const isRerun = jobs.has(job, jobFlags.oneShot) && jobs.liveCount[job] !== 0;
   const last = endings[ended === undefined ? jobs.lastEnding(job) : lastEndingOf(ended)];
   if (!isRerun && last !== "completed") return undefined;
-  return `${jobId} has ${isRerun ? "started again" : "completed"} since the run that this hook is about, so the hook may undo newer work`;
+  return isRerun ? clause("started_since_hook", { jobId }) : clause("completed_since_hook", { jobId });
 }
 
 export function setAsideWarning(state: State, jobId: string, { parent }: DeadLetterRow): string | undefined {

@@ -10,6 +10,7 @@ import type { LoggedStep, StepLog } from "../workflows/step-logs.ts";
 import { isFailedStep, waitsOf } from "../workflows/rules.ts";
 import type { Family } from "./family-table.ts";
 import { findChild } from "./relatives.ts";
+import { refusal, type NamedRefusal } from "../refusals.ts";
 
 /** How many steps or children a message names. */
 export const NAMED_MAX = 10;
@@ -53,8 +54,7 @@ export function isAbandoned(state: State, jobId: string, namespace: string): boo
   return findDeadLetter(state, jobId) === undefined && settingsOf(decodeDefinition(ended.definition)).namespace === namespace;
 }
 
-export function startOverAdvice(parentId: string, names: readonly string[]): string {
-  const listed = `${names.slice(0, NAMED_MAX).join(", ")}${names.length > NAMED_MAX ? ", ..." : ""}`;
-  const problem = `${parentId} needs a descendant that was set aside, cancelled or deleted, or has expired`;
-  return `${problem}. Starting that job over repeats its work; to do so, resume with retry: ${listed}`;
+export function startOverAdvice(parentId: string, names: readonly string[]): NamedRefusal {
+  const calls = `${names.slice(0, NAMED_MAX).join(", ")}${names.length > NAMED_MAX ? ", ..." : ""}`;
+  return refusal("descendant_gone", { parent: parentId, calls });
 }

@@ -37,13 +37,13 @@ type Summary = {
 function findSummary(state: State, jobId: string): Summary | Reply {
   const job = findJob(state, jobId);
   const ended = job === 0 ? findEnded(state, jobId) : undefined;
-  if (job === 0 && ended === undefined) return refused("not_found", "no such job");
+  if (job === 0 && ended === undefined) return refused("no_such_job");
   const spec = specOf(ended === undefined ? definitionOf(state, job) : decodeDefinition(ended.definition));
   const items = itemsOf(spec);
-  if (items === undefined) return refused("conflict", `${jobId} has no items to summarize`);
-  if (ended?.removal !== undefined) return refused("conflict", `the payload of ${jobId} was removed, so it can't run again`);
-  if (ended?.status === "cancelled") return refused("conflict", `${jobId} was cancelled; to bring it back, enqueue the group again`);
-  if (state.jobs.liveCount[job] !== 0) return refused("conflict", `${jobId} has an unfinished run; try again when it has ended`);
+  if (items === undefined) return refused("no_items", { jobId });
+  if (ended?.removal !== undefined) return refused("payload_removed", { jobId });
+  if (ended?.status === "cancelled") return refused("group_cancelled", { jobId });
+  if (state.jobs.liveCount[job] !== 0) return refused("summary_unfinished", { jobId });
   return { job, ended, namespace: spec.namespace, class: spec.class, items };
 }
 
@@ -63,11 +63,11 @@ export function applySummarize(state: State, body: ByteReader, index: number): R
   for (const [at, item] of summary.items.entries()) {
     const linked = links.edgesOf(summary.job)[at];
     const edge = linked !== undefined && linked.upstream !== 0 ? { ...linked } : edgeToItem(state, item.jobId, summary.namespace);
-    if (edge === undefined) return refused("conflict", `the item ${item.jobId} has expired, or another job has taken its id`);
+    if (edge === undefined) return refused("item_gone", { jobId: item.jobId });
     edges.push(edge);
   }
   if (links.count - links.edgesOf(summary.job).length + edges.length > limits.dependenciesMax) {
-    return refused("capacity", `all ${limits.dependenciesMax} dependencies between jobs are in use`);
+    return refused("too_many_dependencies", { max: limits.dependenciesMax });
   }
   const problem = summary.ended && (quotaProblem(state, classText(summary.class)) ?? reviveProblem(state, summary.ended));
   if (problem !== undefined) return problem;

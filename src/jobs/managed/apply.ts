@@ -73,9 +73,9 @@ function done(index: number): Reply {
 export function applyManageBegin(state: State, body: ByteReader, index: number): Reply {
   const { set, plannedOn, commit, release, isOutdated } = JSON.parse(body.string()) as ApplyBegin;
   const before = findSet(state, set);
-  if ((before?.version ?? 0) !== plannedOn) return refused("superseded", `another apply changed ${set} after this plan; plan again`);
+  if ((before?.version ?? 0) !== plannedOn) return refused("set_changed", { set });
   if (before === undefined && setCount(state) >= limits.applyNamesMax) {
-    return refused("capacity", `the limit of ${limits.applyNamesMax} apply names has been reached; reuse one`);
+    return refused("too_many_sets", { max: limits.applyNamesMax });
   }
   if (isOutdated === true && before !== undefined) {
     putSet(state, set, { ...before, outdated: { release: release ?? 0, sinceMs: before.outdated?.sinceMs ?? state.clockMs } });
@@ -95,7 +95,7 @@ type ApplyInner = (kind: number, body: ByteReader, length: number) => Reply | un
 export function applyManageStep(state: State, body: ByteReader, index: number, applyInner: ApplyInner): Reply {
   const step = JSON.parse(body.string()) as ApplyStep;
   const set = findSet(state, step.set);
-  if (set?.apply !== step.apply) return refused("superseded", `a newer apply of ${step.set} has started; plan again`);
+  if (set?.apply !== step.apply) return refused("apply_superseded", { set: step.set });
   const current = itemState(state, step);
   const counts = countsAfter(set, current.row, step);
   const hasCommand = body.left > 0;
@@ -115,12 +115,12 @@ export function applyManageStep(state: State, body: ByteReader, index: number, a
 }
 
 function stepProblem(step: ApplyStep, { fingerprint, row, isManaged }: ManagedItemState, hasCommand: boolean): Reply | undefined {
-  const what = `${step.kind} ${step.id}`;
-  if (fingerprint !== step.from) return refused("conflict", `${what} changed after the plan; plan again`);
-  if (row !== undefined && row.set !== step.set) return refused("exists", `${what} is managed under another name`);
+  const { kind, id } = step;
+  if (fingerprint !== step.from) return refused("item_changed", { kind, id });
+  if (row !== undefined && row.set !== step.set) return refused("item_of_other_set", { kind, id });
   const isForeign = fingerprint !== "" && !isManaged;
   const onlyReleases = step.row === "drop" && !hasCommand;
-  return isForeign && !step.adopts && !onlyReleases ? refused("exists", `${what} exists, and no apply created it`) : undefined;
+  return isForeign && !step.adopts && !onlyReleases ? refused("item_not_managed", { kind, id }) : undefined;
 }
 
 function countsAfter({ counts }: SetRow, before: ItemRow | undefined, step: ApplyStep): SetRow["counts"] {
@@ -134,7 +134,7 @@ function countsAfter({ counts }: SetRow, before: ItemRow | undefined, step: Appl
 function capacityProblem(set: string, counts: SetRow["counts"]): Reply | undefined {
   const { applyItemsMax: items, applyNamespacesMax: namespaces } = limits;
   if (counts.length <= namespaces && counts.reduce((sum, [, count]) => sum + count, 0) <= items) return undefined;
-  return refused("capacity", `${set} can manage up to ${items} items in up to ${namespaces} namespaces; apply the rest under another name`);
+  return refused("too_many_items", { set, items, namespaces });
 }
 
 function writeRow(state: State, step: ApplyStep, { row, job, text: present }: ManagedItemState, index: number): void {

@@ -12,7 +12,15 @@ import { limits } from "../../limits.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isAtLetters, stopsJobs, type BackfillSpec, type OperationFields, type OperationRow, type RefusedChange } from "./table.ts";
+import {
+  isAtLetters,
+  stopsJobs,
+  type BackfillSpec,
+  type OperationFields,
+  type OperationRow,
+  type RefusedChange,
+  type JobWarning,
+} from "./table.ts";
 import { UNFINISHED_CANCEL, type JobRef } from "../command.ts";
 import { decodeLetters, decodeRanges, type JobRange } from "./items.ts";
 import { refused, stale, type Reply } from "../reply.ts";
@@ -37,6 +45,8 @@ import { cancelDoomedAncestors } from "../families/descendants.ts";
 import { summaryReleasedBy } from "../families/relatives.ts";
 import { splitCopyId } from "../../definition/copies.ts";
 import { copiesToTrigger } from "../every-node/parents.ts";
+import { refusal, type NamedRefusal } from "../refusals.ts";
+import { storedRefusal } from "../../migrations/old-refusals.ts";
 
 type Counting = Pick<OperationRow, "action" | "select"> & Partial<Pick<OperationRow, "beganAtMs">>;
 
@@ -47,7 +57,7 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
   operations.forget(clockMs, state.historyFromDay * DAY_MS, supports(state, "sharedRoom"));
   const hasSpare = supports(state, "sharedRoom") && !operations.isRunningFor(fields.by.principal);
   if (operations.running >= limits.operationsMax + (hasSpare ? limits.operationsSpare : 0)) {
-    return refused("overloaded", `${operations.running} operations are already running; wait for one to finish, or cancel one`);
+    return refused("too_many_operations", { count: operations.running });
   }
   const problem = fields.backfill && backfillProblem(state, fields.backfill);
   if (problem) return problem;
@@ -62,10 +72,10 @@ export function applyBegin(state: State, body: ByteReader, index: number): Reply
 
 /** A job may have only one backfill at a time. Otherwise it could run twice for the same due time. */
 function backfillProblem(state: State, { jobId, job, generation }: BackfillSpec): Reply | undefined {
-  if (!isThere(state, job, generation)) return refused("not_found", "no such job");
+  if (!isThere(state, job, generation)) return refused("no_such_job");
   for (const { backfill, endedAtMs, number } of state.operations.rows.values()) {
     const isSame = backfill?.job === job && backfill.generation === generation && endedAtMs === 0;
-    if (isSame) return refused("conflict", `operation ${number} is already backfilling ${jobId}; wait for it to finish, or cancel it`);
+    if (isSame) return refused("already_backfilling", { number, jobId });
   }
   return undefined;
 }
@@ -77,8 +87,8 @@ function isThere({ jobs }: State, job: number, generation: number): boolean {
 export function applyFinish(state: State, body: ByteReader, index: number): Reply {
   const number = body.f64();
   const operation = state.operations.rows.get(number);
-  if (operation === undefined) return refused("not_found", `there is no operation ${number}`);
-  if (operation.endedAtMs !== 0) return refused("conflict", `operation ${number} has already finished`);
+  if (operation === undefined) return refused("no_such_operation", { number });
+  if (operation.endedAtMs !== 0) return refused("operation_finished", { number });
   endOperation(state, { ...operation, reason: body.string() });
   return { kind: "done", status: "cancelled", jobId: String(number), sequence: undefined, index };
 }
@@ -116,7 +126,7 @@ class Step {
   private readonly operation: OperationRow;
   private readonly index: number;
   private readonly refusals: RefusedChange[] = [];
-  private readonly warnings: Omit<RefusedChange, "code">[] = [];
+  private readonly warnings: JobWarning[] = [];
   private readonly released: string[] = [];
   private done = 0;
   private refused = 0;
@@ -280,14 +290,15 @@ class Step {
   private note(reply: Reply, job: number): boolean {
     if (reply.kind === "stale" || (reply.kind === "done" && reply.status === "cancelling")) return false;
     if (reply.kind === "done") this.done++;
-    else this.refuse(() => definitionOf(this.state, job).jobId, reply.code, reply.message);
+    else this.refuse(() => definitionOf(this.state, job).jobId, reply);
     return true;
   }
 
-  private refuse(jobId: () => string, code: string, message: string): void {
+  private refuse(jobId: () => string, why: NamedRefusal): void {
     this.refused++;
     const { length } = this.refusals;
-    if (this.operation.refusals.length + length < limits.operationRefusalsMax) this.refusals.push({ jobId: jobId(), code, message });
+    if (this.operation.refusals.length + length >= limits.operationRefusalsMax) return;
+    this.refusals.push({ jobId: jobId(), ...storedRefusal(why, this.state.version) });
   }
 
   private forbidRun({ first, count, generation }: JobRange): void {
@@ -297,7 +308,7 @@ class Step {
   }
 
   private forbid(jobId: () => string): void {
-    this.refuse(jobId, "forbidden", `${this.operation.by.principal} may see this job, but not change it so`);
+    this.refuse(jobId, refusal("change_forbidden", { principal: this.operation.by.principal }));
   }
 
   changeLetters(items: Uint8Array): void {
@@ -306,7 +317,7 @@ class Step {
       else if (isFreed && this.operation.isDry === true) this.done++;
       else if (!isLeftOut(this.state, this.operation, findJob(this.state, jobId))) {
         const reply = this.changeLetter(jobId, sequence);
-        if (reply?.kind === "refused") this.refuse(() => jobId, reply.code, reply.message);
+        if (reply?.kind === "refused") this.refuse(() => jobId, reply);
         else this.done++;
         if (reply?.kind === "done" && reply.warning !== undefined) this.warnings.push({ jobId, message: reply.warning });
       }
@@ -414,6 +425,6 @@ export function copiesReached(state: State, job: number, action: Action): number
 /** Refuses to delete an individual copy, because its parent would create it again. */
 export function copyRefusal(state: State, job: number, action: Action): Reply | undefined {
   if (action !== "cancel" || !state.everyNode.copies.has(job)) return undefined;
-  const parentId = splitCopyId(definitionOf(state, job).jobId)?.parentId;
-  return refused("unprocessable", `it is a copy of ${parentId}; delete ${parentId} instead, or pause this copy`);
+  const parentId = String(splitCopyId(definitionOf(state, job).jobId)?.parentId);
+  return refused("is_copy", { parentId });
 }

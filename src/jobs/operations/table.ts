@@ -9,6 +9,7 @@ import { limits } from "../../limits.ts";
 import { coldKeys, type ColdRows } from "../tables/cold.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
 import type { CountedStatus } from "../places.ts";
+import type { StoredRefusal } from "../../migrations/old-refusals.ts";
 
 export const bulkActions = ["pause", "resume", "cancel", "trigger", "redrive", "wake", "put_aside"] as const;
 export type OperationAction = (typeof bulkActions)[number];
@@ -60,7 +61,8 @@ export type Selection = {
   readonly isWide?: true | undefined;
 };
 
-export type RefusedChange = { readonly jobId: string; readonly code: string; readonly message: string };
+export type RefusedChange = StoredRefusal & { readonly jobId: string };
+export type JobWarning = { readonly jobId: string; readonly message: string };
 
 /** A backfill of one job. Its due times are in a separate cold row. */
 export type BackfillSpec = {
@@ -112,7 +114,7 @@ export type OperationRow = OperationFields & {
   /** Only the first few refusals are kept. */
   readonly refusals: readonly RefusedChange[];
   /** The first few warnings, and the summaries that a deletion has left with no item to wait for. Since state version 6. */
-  readonly warnings?: readonly Omit<RefusedChange, "code">[];
+  readonly warnings?: readonly JobWarning[];
   readonly released?: { readonly count: number; readonly jobIds: readonly string[] };
   /** Cancelled jobs whose attempts may still complete, and which aren't in `done`. Since state version 8. */
   readonly leftRunning?: number;

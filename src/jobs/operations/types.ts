@@ -3,6 +3,7 @@
 import type { OperationAction, OperationRow, Selection } from "./table.ts";
 import type { KeyUse } from "../command.ts";
 import type { RedriveSteps } from "../commandtypes.ts";
+import type { WordedRefusal } from "../refusals.ts";
 
 export type OperationParams = {
   readonly action: OperationAction;
@@ -47,4 +48,7 @@ export type DueTimesAsked = { readonly jobId: string; readonly fromMs: number; r
 export type DueTimesView = { readonly uid: number; readonly times: readonly number[]; readonly count: number; readonly isMore: boolean };
 
 /** `left` counts the jobs not yet scanned. For a backfill it counts due times, and for a redrive it counts dead letters. */
-export type OperationView = OperationRow & { readonly left: number };
+export type OperationView = Omit<OperationRow, "refusals"> & {
+  readonly left: number;
+  readonly refusals: readonly (WordedRefusal & { readonly jobId: string })[];
+};

@@ -43,9 +43,9 @@ export function applyPod(state: State, body: ByteReader, index: number): Reply {
   const write = JSON.parse(body.string()) as PodWrite;
   const { sequence, serial, waiting, pod } = write;
   const [row, slot] = [currentRow(state, write), live.find(sequence)];
-  if (row === undefined || live.session[slot] === 0) return refused("stale_token", "this attempt no longer belongs to this worker");
-  if (pod !== undefined && (row.pod ?? pod).uid !== pod.uid) return refused("stale_token", "this attempt already has another pod");
-  if (pod !== undefined && live.state[slot] === liveState.cancelling) return refused("stale_token", "this attempt was cancelled");
+  if (row === undefined || live.session[slot] === 0) return refused("attempt_moved");
+  if (pod !== undefined && (row.pod ?? pod).uid !== pod.uid) return refused("other_pod");
+  if (pod !== undefined && live.state[slot] === liveState.cancelling) return refused("attempt_cancelled");
   if (pod !== undefined && row.pod === undefined) {
     live.timerAtMs[slot] = (live.timerAtMs[slot] as number) + limits.podStopMs;
     state.armLive(slot);

@@ -5,7 +5,7 @@ import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
 import { splitText, type SharedSchedule } from "../../definition/stored.ts";
 import { calendarIn, isStopped } from "./refresh.ts";
-import { refused, refusedField, type Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import type { CalendarFields } from "./calendars.ts";
 import { isUsedUp } from "./run-counts.ts";
@@ -17,12 +17,12 @@ export function applyCalendar(state: State, body: ByteReader, index: number): Re
   const exists = calendars.rows.has(name);
   const isUsed = exists && calendars.schedulesWith(name).size > 0;
   if (text === "") {
-    if (!exists) return refused("not_found", `there is no calendar ${name}`);
-    if (isUsed) return refused("in_use", `the calendar ${name} is in use; remove it from the jobs that use it first`);
+    if (!exists) return refused("no_such_calendar", { name });
+    if (isUsed) return refused("calendar_in_use", { name });
     calendars.remove(name);
   } else {
     if (!exists && calendars.rows.size >= limits.calendarsMax) {
-      return refused("capacity", `the limit of ${limits.calendarsMax} calendars has been reached; delete some`);
+      return refused("too_many_calendars", { max: limits.calendarsMax });
     }
     calendars.put({ ...(JSON.parse(text) as CalendarFields), name, index, atMs: clockMs, by });
     if (isUsed) calendars.refresh({ name, index, atMs: calendars.refreshes.get(name)?.atMs ?? clockMs, from: 1 });
@@ -35,9 +35,9 @@ export function calendarProblem({ calendars, everyNode }: State, scheduleText: s
   if (!scheduleText.includes('"calendar":{')) return undefined;
   const schedule = JSON.parse(splitText(scheduleText).shared) as SharedSchedule;
   const { name } = calendarIn(schedule) ?? { name: "" };
-  if (!calendars.rows.has(name)) return refusedField("schedule.calendar", `there is no calendar ${name}; import it first`);
+  if (!calendars.rows.has(name)) return refused("calendar_missing", { name });
   if (hasDue || everyNode.isPassingOn || schedule.series === "finite") return undefined;
-  return refusedField("schedule.calendar", `no due time is left: all are on days off of ${name}`);
+  return refused("only_days_off", { name });
 }
 
 /**

@@ -6,7 +6,7 @@ import { limits } from "../../limits.ts";
 import { takeRef } from "../command.ts";
 import { settingsOf } from "../definition.ts";
 import type { SkipOrder } from "./one-run.ts";
-import { refused, refusedField, type Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { isAhead } from "./skips.ts";
@@ -16,6 +16,7 @@ import { cancelForRestart, carrySignals } from "../workflows/restarts.ts";
 import { noRunRoom } from "../run-room.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { CopyTimes, passSkipOn, recordedUntilMs } from "../every-node/skips.ts";
+import { quoted } from "../refusals.ts";
 
 /** Input names are validated here, against the exact definition that the run is pinned to (H12). */
 export function applyTriggerWith(state: State, body: ByteReader, index: number): Reply {
@@ -28,8 +29,9 @@ export function applyTriggerWith(state: State, body: ByteReader, index: number):
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(declared, name));
   if (unknown === undefined) return trigger(state, ref, index, inputsOfRun(declared, given));
   const names = Object.keys(declared);
-  const known = names.length === 0 ? "it declares none" : `it has ${names.join(", ")}`;
-  return refusedField("inputs", `${definition.jobId} has no input ${JSON.stringify(unknown)}; ${known}`);
+  const [{ jobId }, input] = [definition, JSON.stringify(unknown)];
+  if (names.length === 0) return refused("no_inputs", { jobId, input });
+  return refused("no_such_input", { jobId, input, known: names.join(", ") });
 }
 
 /** Like a set that changes nothing: the new run takes the job's scheduled time, so whoever waits for the job's result gets this one's. */
@@ -60,20 +62,23 @@ export function applySkip(state: State, body: ByteReader, index: number): Reply 
 }
 
 function changeSkips(state: State, job: number, order: SkipOrder): Reply | undefined {
-  if ("refusal" in order) return order.field === undefined ? refused("conflict", order.refusal) : refusedField(order.field, order.refusal);
+  if ("refusal" in order) {
+    const { field, refusal: why } = order;
+    return { kind: "refused", ...(field === undefined ? quoted("conflict", why) : quoted("unprocessable", `${field}: ${why}`, field)) };
+  }
   const { skips, everyNode, clockMs } = state;
   const atMs = "add" in order ? order.add : order.remove;
   const passedMs = everyNode.isParent(job) ? new CopyTimes(state, job).passedMs : clockMs;
-  if (!isAhead(atMs, passedMs)) return refused("conflict", "that run's time has passed");
+  if (!isAhead(atMs, passedMs)) return refused("run_time_passed");
   const ahead = skips.of(job).filter((each) => isAhead(each.atMs, Math.min(passedMs, recordedUntilMs(state, job))));
   const others = ahead.filter((each) => each.atMs !== atMs);
   const skip = "add" in order ? { atMs, by: order.by, reason: order.reason, askedAtMs: clockMs } : undefined;
   if (skip === undefined) {
-    if (others.length === ahead.length) return refused("conflict", "that skip is gone: it was undone, or its run has been skipped");
+    if (others.length === ahead.length) return refused("skip_gone");
   } else if (others.length >= limits.skipsPerJobMax) {
-    return refused("conflict", `a job can have ${limits.skipsPerJobMax} skips at a time; pause it, or give it a calendar`);
+    return refused("too_many_skips", { max: limits.skipsPerJobMax });
   } else if (!skips.has(job) && skips.rows.size >= limits.jobsWithSkipsMax) {
-    return refused("capacity", `${limits.jobsWithSkipsMax} jobs already have skips; pause this one instead`);
+    return refused("too_many_jobs_with_skips", { max: limits.jobsWithSkipsMax });
   }
   skips.set(job, skip === undefined ? others : [...others, skip]);
   if (everyNode.isParent(job)) passSkipOn(state, job, atMs, skip);

@@ -10,8 +10,6 @@ import { coldKeys } from "./cold.ts";
 import { keysAreFull } from "./keys.ts";
 import { settingNames } from "./settings.ts";
 
-export const SUPERSEDED = "a later copy of this call has replaced it";
-
 type NewestCopy = { readonly generation: number; readonly copy: number };
 
 function newestCopy(state: State, id: string): NewestCopy | undefined {
@@ -33,7 +31,7 @@ export function isSuperseded(state: State, call: CallCopy | undefined): boolean 
 export function applySupersede(state: State, body: ByteReader, index: number): Reply {
   const [id, copy] = [body.string(), body.u32()];
   const newest = newestCopy(state, id);
-  if (newest === undefined && keysAreFull(state)) return refused("capacity", "too many Idempotency-Keys this hour");
+  if (newest === undefined && keysAreFull(state)) return refused("too_many_call_copies");
   const out = new ByteWriter(16);
   out.u8(1);
   out.u32(newest?.generation ?? state.keyGeneration);

@@ -6,15 +6,18 @@ import type { ErrorCode } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
 import type { KeyUse } from "../command.ts";
-import type { RefusedJob, Reply } from "../reply.ts";
+import { refused, type RefusedJob, type Reply } from "../reply.ts";
 import { doneWords, existingWords, type ExistingJob } from "../reply.ts";
 import type { State } from "../state.ts";
 import type { RepeatedWork } from "../../definition/actions.ts";
+import { refusalFrom, storedRefusal } from "../../migrations/old-refusals.ts";
+import { supports } from "../../base/state-versions.ts";
 
 const scratch = new ByteWriter(256);
 const GENERATION_MS = 3_600_000;
 const SCOPE_SEPARATOR = "|";
 const WARNING_STATUSES: readonly string[] = ["redriven", "put_aside", "updated"];
+const refusedForm = { none: 0, worded: 1, named: 2 } as const;
 
 /** Moves to the generation that the elapsed time says. */
 export function turnKeys(state: State): void {
@@ -60,16 +63,16 @@ function seenIn(state: State, scope: string, key: KeyLookup): Reply | undefined 
   input.u8();
   if (input.u32() + limits.keyGenerations <= state.keyGeneration) return undefined;
   if (input.string() !== key.bodyHash && key.bodyHash !== undefined) {
-    return { kind: "refused", code: "key_reused", message: "this Idempotency-Key was already used for a different request; use a new key" };
+    return refused("key_reused");
   }
   const status = doneWords[input.u8()] as (typeof doneWords)[number];
   const jobId = input.string();
   const reply = { kind: "done", status, jobId: jobId === "" ? undefined : jobId, sequence: input.u48() || undefined } as const;
   const index = input.u48();
-  const refused = takeRefused(input);
+  const refusedJobs = takeRefused(input);
   if (status === "triggered" && input.left > 0) return { ...reply, index, repeats: input.string() as RepeatedWork };
   if (WARNING_STATUSES.includes(status) && input.left > 0) return { ...reply, index, warning: input.string() };
-  return { ...reply, index, ...(refused && { refused }), ...(input.left > 0 && { existing: takeExisting(input) }) };
+  return { ...reply, index, ...(refusedJobs && { refused: refusedJobs }), ...(input.left > 0 && { existing: takeExisting(input) }) };
 }
 
 export function keysAreFull(state: State, spare = 0): boolean {
@@ -85,7 +88,7 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
   out.string(reply.jobId ?? "");
   out.u48(reply.sequence ?? 0);
   out.u48(reply.index);
-  putRefused(out, reply.refused);
+  putRefused(out, reply.refused, state.version);
   if (reply.repeats !== undefined) out.string(reply.repeats);
   if (reply.warning !== undefined) out.string(reply.warning);
   if (reply.existing !== undefined) putExisting(out, reply.existing);
@@ -97,20 +100,27 @@ export function rememberKey(state: State, key: KeyUse, reply: Extract<Reply, { k
 }
 
 /** Which jobs of a batch were refused; nothing for any other command. */
-function putRefused(out: ByteWriter, refused: readonly RefusedJob[] | undefined): void {
-  out.u8(refused ? 1 : 0);
-  if (!refused) return;
-  out.u32(refused.length);
-  for (const { at, code, message } of refused) {
-    out.u32(at);
-    out.string(code);
-    out.string(message);
+function putRefused(out: ByteWriter, jobs: readonly RefusedJob[] | undefined, version: number): void {
+  out.u8(jobs === undefined ? refusedForm.none : supports(version, "reasonCodes") ? refusedForm.named : refusedForm.worded);
+  if (!jobs) return;
+  out.u32(jobs.length);
+  for (const job of jobs) {
+    const stored = storedRefusal(job, version);
+    out.u32(job.at);
+    out.string(stored.code);
+    out.string("name" in stored ? JSON.stringify([stored.name, stored.values]) : stored.message);
   }
 }
 
 function takeRefused(input: ByteReader): readonly RefusedJob[] | undefined {
-  if (input.u8() === 0) return undefined;
-  return Array.from({ length: input.u32() }, () => ({ at: input.u32(), code: input.string() as ErrorCode, message: input.string() }));
+  const form = input.u8();
+  if (form === refusedForm.none) return undefined;
+  return Array.from({ length: input.u32() }, () => {
+    const [at, code, text] = [input.u32(), input.string() as ErrorCode, input.string()];
+    if (form === refusedForm.worded) return { at, ...refusalFrom({ code, message: text }) };
+    const [name, values] = JSON.parse(text) as [RefusedJob["name"], RefusedJob["values"]];
+    return { at, code, name, values };
+  });
 }
 
 function putExisting(out: ByteWriter, existing: readonly ExistingJob[]): void {

@@ -9,6 +9,7 @@ import { coldKeys, type ColdRows } from "./cold.ts";
 import { OWN, type Groups, type NamespaceQuota, type QueueSettings, type StoredHalt } from "./groups.ts";
 import type { NodeOffer, NodeRegistry } from "./nodes.ts";
 import { ownerOf } from "../../definition/queues.ts";
+import { refusal, type NamedRefusal } from "../refusals.ts";
 
 export const settingNames = {
   queue: (name: string): string => `queue/${name}`,
@@ -85,10 +86,10 @@ export class Settings {
   }
 
   /** Returns why the setting doesn't fit. Before state version 5, all settings share one table, in which resume times make way (O2). */
-  makeRoom(name: string): string | undefined {
+  makeRoom(name: string): NamedRefusal | undefined {
     if (this.cold === undefined) {
       const fits = this.texts.has(name) || this.texts.size < limits.settingsMax || this.forgetOldest([...this.resumed]);
-      return fits ? undefined : "too many queues and nodes have settings; delete the settings you no longer need";
+      return fits ? undefined : refusal("too_many_settings");
     }
     const room = roomOf(name);
     return room === undefined || this.takesRoom(name) || (this.rooms.get(room.name) ?? 0) < room.max ? undefined : room.refusal;
@@ -225,7 +226,7 @@ function resumedIn(value: unknown): number {
 // Divides the room for settings, from state version 5 on. What keeps the cluster safe always fits, and a namespace has room of its own.
 
 /** Settings with the same `name` share `max` places. */
-type SettingRoom = { readonly name: string; readonly max: number; readonly refusal: string };
+type SettingRoom = { readonly name: string; readonly max: number; readonly refusal: NamedRefusal };
 
 export const SHARED_ROOM = "shared";
 
@@ -233,14 +234,14 @@ export const SHARED_ROOM = "shared";
 export function roomOf(name: string): SettingRoom | undefined {
   const [kind, target = ""] = name.split("/");
   if ((kind === "queue" || kind === "halt") && target.startsWith(OWN)) {
-    const owner = ownerOf(target.slice(OWN.length));
-    const [done, way] = kind === "queue" ? ["set limits on", "reset"] : ["paused", "resume"];
-    const refusal = `${owner} has ${done} ${limits.ownQueuesMax} queues; ${way} some, and use a concurrency key for each customer`;
-    return { name: `${kind} ${owner}`, max: limits.ownQueuesMax, refusal };
+    const owner = String(ownerOf(target.slice(OWN.length)));
+    const max = limits.ownQueuesMax;
+    const why = kind === "queue" ? refusal("too_many_queue_limits", { owner, max }) : refusal("too_many_paused_queues", { owner, max });
+    return { name: `${kind} ${owner}`, max, refusal: why };
   }
   if (kind !== "queue" && kind !== "namespace") return undefined;
-  const refusal = `${limits.settingsMax} queues and namespaces have settings; reset some, and use a concurrency key for each customer`;
-  return { name: SHARED_ROOM, max: limits.settingsMax, refusal };
+  const why = refusal("too_many_shared_settings", { max: limits.settingsMax });
+  return { name: SHARED_ROOM, max: limits.settingsMax, refusal: why };
 }
 
 export function isOperatorsHalt(name: string): boolean {

@@ -18,6 +18,7 @@ import { isWarned } from "../warnings.ts";
 import type { CopyView } from "./copyviews.ts";
 import { copyStatuses, type CopyStatus } from "./statuses.ts";
 import { liveState } from "../tables/livetable.ts";
+import { wording } from "../refusals.ts";
 
 // oxfmt-ignore
 /** The singular and plural phrase for each status. */
@@ -87,7 +88,7 @@ function copyOn(state: State, parent: number, view: JobView, node: NodeRow): Cop
     return status && { ...named, status };
   }
   const problem = node.session !== 0 && lacksCopy(state, parent, node) ? copyProblem(state, parent, node.id) : undefined;
-  return problem?.kind === "refused" ? { ...named, status: "no_copy", reason: problem.message } : undefined;
+  return problem?.kind === "refused" ? { ...named, status: "no_copy", reason: wording(problem) } : undefined;
 }
 
 function withWarning(state: State, parent: number, view: CopyView, history: Records): CopyView {

@@ -133,11 +133,10 @@ export function resumeProblem(state: State, letter: DeadLetterRow, choice: Redri
   if (unsafe !== undefined || how === "fresh") return unsafe;
   if (how === "resume") {
     if (!isPayloadChanged(specOf(definition), letter)) return retryProblem(state, jobId, letter, retry);
-    return refused("conflict", `${jobId} can't resume, because its payload or inputs have changed; change them back, or start fresh`);
+    return refused("payload_changed", { jobId });
   }
   if (steps === undefined || steps.count === 0) return undefined;
-  const message = `${jobId} has ${steps.count} stored ${steps.count === 1 ? "step" : "steps"}; say whether to resume or to start fresh`;
-  return { kind: "refused", code: "conflict", message, field: "steps" };
+  return steps.count === 1 ? refused("has_step", { jobId }) : refused("has_steps", { jobId, count: steps.count });
 }
 
 function retryProblem(state: State, jobId: string, letter: DeadLetterRow, retry: readonly string[]): Reply | undefined {
@@ -150,8 +149,8 @@ function retryProblem(state: State, jobId: string, letter: DeadLetterRow, retry:
   const isLost = (name: string): boolean => family !== undefined && mustStartOver(state, family, name, letter.namespace ?? "");
   const wrong = retry.find((name) => !failed.includes(name) && name !== letter.steps?.failed && !isLost(name));
   if (wrong === undefined) return undefined;
-  const others = failed.length === 0 ? "it has no stored failure" : `these have: ${failed.slice(0, NAMED_MAX).join(", ")}`;
-  return { kind: "refused", code: "conflict", message: `in ${jobId}, no step named ${wrong} has failed; ${others}`, field: "retry" };
+  if (failed.length === 0) return refused("no_failed_step", { jobId, step: wrong });
+  return refused("other_failed_steps", { jobId, step: wrong, failed: failed.slice(0, NAMED_MAX).join(", ") });
 }
 
 /**

@@ -1,6 +1,6 @@
 // Keeps `set`, `trigger` and a new time from repeating what a one-off workflow has done, unless they restart it (H39f).
 
-import type { Reply } from "../reply.ts";
+import { refused, type Reply } from "../reply.ts";
 import type { State } from "../state.ts";
 import { dropDeadLetter, findDeadLetter } from "../dead-letters/table.ts";
 import { jobFlags } from "../tables/jobtable.ts";
@@ -11,6 +11,8 @@ import { triggerRepeats } from "../repeats.ts";
 import { definitionOf } from "../tables/definitionrows.ts";
 import { salvageMailbox } from "./mail.ts";
 import { attachMailbox } from "./log-lifetime.ts";
+import { clause, type Phrase } from "../refusals.ts";
+import { frozenText } from "../../migrations/old-refusals.ts";
 
 /**
  * Refuses another run of a one-off workflow that has begun, and is unfinished or dead. `job` is 0 if it has left the table. A set may
@@ -30,13 +32,7 @@ export function begunProblem(state: State, job: number, jobId: string, isSet = f
   const letter = mayBeDead ? findDeadLetter(state, jobId) : undefined;
   const isDead = letter?.steps?.isWorkflow === true && counts(steps.find(letter.sequence)?.extras?.abilities);
   if (!isDead && !begunRuns(state, job).some((slot) => counts(live.abilitiesOf(slot)))) return undefined;
-  const instead = isDead ? "has failed; redrive it to go on" : "is under way; wake or signal it to go on";
-  return {
-    kind: "refused",
-    code: "conflict",
-    message: `${jobId} is a workflow that ${instead}, or use restart to run every step again`,
-    field: "restart",
-  };
+  return isDead ? refused("workflow_failed", { jobId }) : refused("workflow_under_way", { jobId });
 }
 
 /** What a trigger would be refused with, for dry runs. It reads the definitions only of jobs that have begun. */
@@ -50,21 +46,20 @@ export function triggerRefusal(state: State, job: number): Reply | undefined {
 /** Refuses an update that would add a run beside one whose work it repeats. */
 export function rescheduleProblem(state: State, job: number, jobId: string): Reply | undefined {
   const repeats = supports(state, "continuedRuns") ? rescheduleRepeats(state, job, jobId) : undefined;
-  if (repeats === undefined) return undefined;
-  const message = `${repeats}; wake, signal or redrive it to go on, or use restart to run every step again`;
-  return { kind: "refused", code: "conflict", message, field: "schedule_time" };
+  return repeats && refused("new_time_repeats", { repeats });
 }
 
 /** Before state version 8, such an update goes ahead. */
 export function rescheduleWarning(state: State, job: number, jobId: string): string | undefined {
-  return supports(state, "continuedRuns") ? undefined : rescheduleRepeats(state, job, jobId);
+  const repeats = supports(state, "continuedRuns") ? undefined : rescheduleRepeats(state, job, jobId);
+  return repeats && frozenText(repeats, state.version);
 }
 
-function rescheduleRepeats(state: State, job: number, jobId: string): string | undefined {
+function rescheduleRepeats(state: State, job: number, jobId: string): Phrase | undefined {
   if (!supports(state, "families") || !state.jobs.has(job, jobFlags.oneShot)) return undefined;
   const hasSteps = restartProblem(state, job, jobId) !== undefined || triggerRepeats(state, job) === "steps";
   if (!hasSteps && !state.ties.has(job, "parent")) return undefined;
-  return `${jobId} has a run already, so a new time adds another, which repeats ${hasSteps ? "every step with new keys" : "its work"}`;
+  return hasSteps ? clause("repeats_steps", { jobId }) : clause("repeats_work", { jobId });
 }
 
 function begunRuns(state: State, job: number): number[] {

@@ -24,6 +24,7 @@ import { keepTimeline, openLog } from "./log-lifetime.ts";
 import { endTimers, endWait, makeDue } from "./waits.ts";
 import { escapeBytes } from "../../definition/large-values.ts";
 import { parseClass } from "../../definition/stored.ts";
+import { quoted } from "../refusals.ts";
 
 const DIGEST_CHARS = 24;
 
@@ -41,7 +42,7 @@ export function applySignal(state: State, body: ByteReader, index: number): Repl
   if (found !== undefined && found !== namespace) return stale;
   if (found === undefined) {
     if (startAtMs === undefined) {
-      return namespace === "" ? (sizeProblem(valueSizes(state, undefined), order) ?? refused("not_found", "no such job")) : stale;
+      return namespace === "" ? (sizeProblem(valueSizes(state, undefined), order) ?? refused("no_such_job")) : stale;
     }
     const added = { jobId, nextDueMs: startAtMs, ...definitionIn(body) };
     const sizes = valueSizes(state, parseClass(added.fields.classText));
@@ -61,14 +62,14 @@ export function applySignal(state: State, body: ByteReader, index: number): Repl
 function recipientOf(state: State, job: number, { jobId, sequence }: SignalOrder): Recipient | Reply {
   const { jobs } = state;
   const isOneOff = job === 0 || (jobs.has(job, jobFlags.oneShot) && !state.everyNode.isParent(job));
-  if (sequence === undefined && !isOneOff) return refused("conflict", `${jobId} can have many runs; send the signal to one, by its id`);
+  if (sequence === undefined && !isOneOff) return refused("signal_needs_run", { jobId });
   const slot = runOf(state, job, sequence);
-  if (slot !== 0) return isUnwanted(state, slot) ? refused("conflict", `the run of ${jobId} is being cancelled`) : { slot };
+  if (slot !== 0) return isUnwanted(state, slot) ? refused("run_being_cancelled", { jobId }) : { slot };
   if (sequence === undefined && job !== 0 && hasRunAhead(state, job)) return { job };
   const letter = findDeadLetter(state, jobId);
   const isMeant = (own: number): boolean => sequence === undefined || own === sequence || isKnownAs(state.steps.find(own), sequence);
   if (letter !== undefined && letter.sequence !== 0 && isMeant(letter.sequence)) return { letter };
-  return refused("conflict", `${sequence === undefined ? jobId : "the run"} has finished or was cancelled, so it takes no signal`);
+  return sequence === undefined ? refused("job_takes_no_signal", { jobId }) : refused("run_takes_no_signal");
 }
 
 /** The two differ if the run was resumed before state version 8. */
@@ -132,7 +133,7 @@ function logOfLetter({ steps }: State, letter: DeadLetterRow): StepLog | undefin
 /** Comes before any other refusal. */
 function sizeProblem(sizes: RunValueSizes, { value }: SignalOrder): Reply | undefined {
   const message = sizes === "before" ? undefined : signalSizeProblem(value, sizes === "usual" ? USUAL_SIGNAL_SIZE : undefined);
-  return message === undefined ? undefined : { kind: "refused", code: "too_large", message, field: "value" };
+  return message === undefined ? undefined : { kind: "refused", ...quoted("too_large", message, "value") };
 }
 
 function roomProblem(
@@ -142,13 +143,12 @@ function roomProblem(
   { namespace, value }: SignalOrder,
 ): Reply | undefined {
   const { count = 0, bytes = 0 } = mailbox ?? {};
-  const full = (message: string): Reply => ({ kind: "refused", code: "capacity", message, field: "signal" });
-  if (count >= limits.signalsMax) return full(`a run can receive ${limits.signalsMax} signals; send further ones to a new job`);
+  if (count >= limits.signalsMax) return refused("too_many_signals", { max: limits.signalsMax });
   const [maxBytes, escaped] = areLarge(sizes) ? [limits.largeValuesMaxBytes, escapeBytes(value)] : [limits.signalsMaxBytes, 0];
-  if (bytes + utf8Length(value) + escaped > maxBytes) return full(`a run can receive ${maxBytes} bytes of signals${whichLimit[sizes]}`);
+  if (bytes + utf8Length(value) + escaped > maxBytes) return refused("too_many_signal_bytes", { max: maxBytes, which: whichLimit[sizes] });
   const quota = state.groups.spaces.get(namespace)?.stepQuota?.stepBytes ?? Number.POSITIVE_INFINITY;
   const isFull = value !== "" && state.steps.usageOf(namespace).bytes >= quota;
-  return isFull ? refused("capacity", `${namespace} has reached its limit of ${quota} bytes of step values and signals`) : undefined;
+  return isFull ? refused("step_quota_reached", { namespace, max: quota }) : undefined;
 }
 
 function shortDigest(id: string): string {

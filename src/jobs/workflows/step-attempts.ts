@@ -2,7 +2,6 @@
 
 import { stepNameProblem, stepSizeProblem, utf8Length } from "../../definition/steps.ts";
 import { limits } from "../../limits.ts";
-import type { RefusedJob } from "../reply.ts";
 import type { State } from "../state.ts";
 import { jobFlags } from "../tables/jobtable.ts";
 import { liveState, runKind } from "../tables/livetable.ts";
@@ -16,9 +15,10 @@ import { escapeBytes } from "../../definition/large-values.ts";
 import { areLarge, stepSizesOf, withSizeRemedy } from "../../migrations/large-values.ts";
 import { parseExecutionId } from "../../base/token.ts";
 import type { ExecutionView } from "../views.ts";
+import type { ErrorCode } from "../../base/errors.ts";
 
-/** A write that fails its run. */
-export type StepProblem = Pick<RefusedJob, "code" | "message">;
+/** A write that fails its run. The message becomes the run's error. */
+export type StepProblem = { readonly code: ErrorCode; readonly message: string };
 
 /** The caller must write the log afterward. */
 export function addStep(state: State, slot: number, log: StepLog, step: LoggedStep): StepProblem | undefined {

@@ -20,11 +20,10 @@ import { supports } from "../../base/state-versions.ts";
 import { PROMOTION } from "../../definition/workflows.ts";
 import { wakeRested } from "../families/holds.ts";
 import { isAtMostOnce } from "../delivery.ts";
+import { quoted, refusal, type NamedRefusal } from "../refusals.ts";
 
-type Refusal = Omit<RefusedJob, "at">;
-
-export const OUTDATED: Refusal = { code: "stale_token", message: "this attempt is no longer running; stop it" };
-const NO_ROOM: Refusal = { code: "capacity", message: "the run must wait for room before its first step; stop this attempt" };
+export const OUTDATED: NamedRefusal = refusal("attempt_over");
+const NO_ROOM: NamedRefusal = refusal("no_room_for_steps");
 
 export function applyStoreSteps(state: State, body: ByteReader, index: number): Reply {
   const node = state.nodes.withSession(body.u32());
@@ -45,13 +44,13 @@ export function applyStoreSteps(state: State, body: ByteReader, index: number): 
       else news.push({ at, ...promote(state, slot, write) });
     } else if (write.step?.kind === "stray") failStray(state, write, write.step);
     else if (slot === 0 || !isWorkflow(state, slot) || isAskingForRoom(write)) {
-      const refusal = slot === 0 ? OUTDATED : store(state, slot, write);
-      if (refusal !== undefined) refusals.push({ at, ...refusal });
+      const problem = slot === 0 ? OUTDATED : store(state, slot, write);
+      if (problem !== undefined) refusals.push({ at, ...problem });
     } else {
       // A fan-out sends hundreds of writes in a row, which then share one read and write of the log.
       const own = writes.slice(at, groupEnd(writes, at));
       const verdict = storeForWorkflow(state, slot, own, bytesLeft);
-      if ("code" in verdict) refusals.push({ at: (at += verdict.from), code: verdict.code, message: verdict.message });
+      if ("code" in verdict) refusals.push({ at: (at += verdict.from), ...quoted(verdict.code, verdict.message) });
       else news.push({ at: (at += own.length - 1), ...verdict });
       if ("outcomes" in verdict) for (const { name, value = "" } of verdict.outcomes) bytesLeft -= name.length + value.length;
     }
@@ -91,7 +90,7 @@ function groupEnd(writes: readonly StepWrite[], from: number): number {
   return end;
 }
 
-function store(state: State, slot: number, { step }: StepWrite): Refusal | undefined {
+function store(state: State, slot: number, { step }: StepWrite): NamedRefusal | undefined {
   const { live, clockMs } = state;
   if (step === undefined) return askForRoom(state, slot);
   const { name, kind, value, durationMs } = step;
@@ -118,7 +117,7 @@ function changeExtras(state: State, slot: number, change: (extras: LogExtras, lo
   state.steps.write(state.live.sequence[slot] as number, log);
 }
 
-function askForRoom(state: State, slot: number): Refusal | undefined {
+function askForRoom(state: State, slot: number): NamedRefusal | undefined {
   if (state.live.kindOf(slot) === runKind.durable) return undefined;
   const { space } = state.classOf(state.live.job[slot] as number);
   const hasRoom = stepsObstacle(state, space, state.steps.usageOf(space.name).waiting) === undefined;
@@ -133,7 +132,7 @@ function askForRoom(state: State, slot: number): Refusal | undefined {
  * Adds a step to the run's step log. Quotas aren't checked, because the step's work has already been done. If the step can't be stored, the
  * run fails permanently, because a retry would repeat that work.
  */
-function append(state: State, slot: number, step: LoggedStep): Refusal | undefined {
+function append(state: State, slot: number, step: LoggedStep): NamedRefusal | undefined {
   const log = openLog(state, slot);
   const before = stepCount(log);
   const problem = addStep(state, slot, log, step);
@@ -142,9 +141,9 @@ function append(state: State, slot: number, step: LoggedStep): Refusal | undefin
   return undefined;
 }
 
-function failWith(state: State, slot: number, problem: StepProblem): StepProblem {
+function failWith(state: State, slot: number, problem: StepProblem): NamedRefusal {
   endRun(state, slot, ending.failed, problem.message);
-  return problem;
+  return quoted(problem.code, problem.message);
 }
 
 /**

@@ -12,7 +12,7 @@ import { untimedIn, parseClass } from "../../definition/stored.ts";
 import { decodeDefinition, settingsOf } from "../../jobs/definition.ts";
 import { ownerOf } from "../../definition/queues.ts";
 import { DEFAULT_QUEUE, type ClassSpec, type JobPatch, type JobSpec, type WhenSpec } from "../../definition/spec.ts";
-import { isSuperseded, SUPERSEDED } from "../../jobs/tables/call-copies.ts";
+import { isSuperseded } from "../../jobs/tables/call-copies.ts";
 import { OWN } from "../../jobs/tables/groups.ts";
 import { definitionOf } from "../../jobs/tables/definitionrows.ts";
 import { findEnded } from "../../jobs/tables/endedrows.ts";
@@ -31,6 +31,7 @@ import { hookedJobId } from "../../base/abilities.ts";
 import { sizeOf } from "../../base/ranges.ts";
 import { formatDay } from "../../base/time.ts";
 import { currentSequence } from "../../jobs/workflows/continued-runs.ts";
+import { refusal, RefusalError } from "../../jobs/refusals.ts";
 
 export type AuthorizedChange = { readonly actor: Actor; readonly event: AuditTold };
 
@@ -49,13 +50,13 @@ export function judge(state: State, change: Plannable, isKnown: () => boolean): 
   if (by === undefined || change.kind === "store_steps" || change.kind === "pod") return undefined;
   if (change.kind === "supersede") return undefined;
   // Apply checks this again. Refusing it here keeps a pause that won't happen from making its job miss a run.
-  if (isSuperseded(state, by.call)) throw new PawlError("unavailable", SUPERSEDED);
+  if (isSuperseded(state, by.call)) throw new RefusalError(refusal("call_superseded"));
   const { number, principal } = by;
   // A retried request normally skips the permission check. That is safe, because we mark its actor as UNJUDGED so that it can't be applied
   // again. A checkpoint's log entry has no actor to mark, so its permissions are always checked.
   const isRepeated = number !== 0 && change.kind !== "save" && isKnown();
   const rights = number === 0 || isRepeated ? everything : state.principals.rightsOf(number);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
+  if (rights === undefined) throw new RefusalError(refusal("bad_token"));
   const authorizer = new Authorizer(state, rights, principal);
   if (change.kind === "save") return authorizer.mayReport(change.executionId);
   const event = authorizer.of(change);
@@ -248,7 +249,7 @@ class Authorizer {
     // Leave it to the state machine to report a missing job (J1).
     if (spec === undefined) return { book: "work", action, target: change.jobId };
     const { namespace } = spec;
-    if (!this.rights.may("jobs:read", namespace)) throw new PawlError("not_found", "no such job");
+    if (!this.rights.may("jobs:read", namespace)) throw new RefusalError(refusal("no_such_job"));
     this.need(permission, namespace);
     this.mayHear(spec.schedule);
     if (spec.schedule.kind === "alert" && permission === "jobs:write") this.need("settings:write", namespace);

@@ -21,6 +21,7 @@ import type { HistoryRow } from "../../../jobs/history.ts";
 import type { Owners } from "../owners.ts";
 import type { Read } from "../slices.ts";
 import type { TableCounts } from "../stats/table-counts.ts";
+import { refusal, RefusalError } from "../../../jobs/refusals.ts";
 
 // oxfmt-ignore
 const requiredPermissions: Readonly<Partial<Record<Query["kind"], Permission>>> = {
@@ -85,7 +86,7 @@ export function withCursorMarked(state: State, { kind, reader = 0 }: Query, resp
 
 export function rightsOf(state: State, reader: number): Rights {
   const rights = state.principals.rightsOf(reader);
-  if (rights === undefined) throw new PawlError("unauthorized", "this token is unknown, expired or revoked");
+  if (rights === undefined) throw new RefusalError(refusal("bad_token"));
   return rights;
 }
 
