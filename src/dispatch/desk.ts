@@ -13,7 +13,7 @@
 //      their last beat.
 
 import type { Command, HeldAttempt } from "../jobs/command.ts";
-import { ResultCursor, ResultWriter, resultOutcome } from "../jobs/items.ts";
+import { ResultCursor, ResultWriter, resultOutcome, withCause } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { rowsBySession } from "../jobs/tables/sessionrows.ts";
 import { sparseColumn } from "../base/sparse.ts";
@@ -29,8 +29,8 @@ import { runTimes } from "./runtimes.ts";
 import { sessionEndText, type EndedSession } from "./session-ends.ts";
 import { unconfirmedStarts } from "./unconfirmed.ts";
 import { isUnreadable, unreadablePauseMs } from "./unreadable.ts";
-import { isUnavailable } from "../base/notstarted.ts";
 import { waitsWhileUnavailable } from "../jobs/targets/rules.ts";
+import { supports } from "../base/state-versions.ts";
 
 /** What became of results beside verdicts, for as long as who made this lives. `refused`: by whose or which attempt they were of. */
 export class ResultCounts {
@@ -114,7 +114,7 @@ export class LeaderDesk {
   /** Results in the order in which they came, in lots of which several make an entry. */
   private readonly packed: Lot[] = [];
   private packedCount = 0;
-  private results = new ResultWriter();
+  private results = new ResultWriter(() => supports(this.state, "reasonCodes"));
   /** Of attempts whose start is not applied here yet, while this leader is behind (D5). */
   private early: { readonly from: string; readonly items: Uint8Array }[] = [];
   private earlyCount = 0;
@@ -319,7 +319,7 @@ export class LeaderDesk {
     // Nodes send again what no entry has: more than this is only copies of what waits already.
     if (this.resultsWaiting >= limits.resultsWaitingMax) return;
     const item = new ResultCursor(items);
-    const early = new ResultWriter();
+    const early = new ResultWriter(() => true);
     while (item.next()) {
       if (item.text.length > limits.resultMaxBytes && this.bytesWaiting() >= limits.resultsWaitingMaxBytes) continue;
       if (item.token > this.state.tokenCounter) {
@@ -348,7 +348,7 @@ export class LeaderDesk {
         item.retryAtMs = pauseMs === undefined ? 0 : item.endAtMs + pauseMs;
       }
       const isUnsent = item.outcome === resultOutcome.unsent;
-      const isDown = runs && item.outcome === resultOutcome.failed && isUnavailable(item.text);
+      const isDown = runs && item.outcome === resultOutcome.failed && item.cause === "unavailable";
       const isWaiting = isDown && waitsWhileUnavailable(this.state, slot);
       if (isWaiting) item.outcome = resultOutcome.unsent;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
@@ -366,7 +366,7 @@ export class LeaderDesk {
         continue;
       }
       const outcome = item.outcome === resultOutcome.gaveUp ? resultOutcome.failed : item.outcome;
-      this.addResult(item.sequence, item.token, outcome, startAtMs, endAtMs, retryAtMs, item.text);
+      this.addResult(item.sequence, item.token, withCause(outcome, item.cause), startAtMs, endAtMs, retryAtMs, item.text);
     }
     if (early.count > 0) this.keepEarly(from, early);
   }

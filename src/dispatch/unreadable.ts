@@ -1,13 +1,12 @@
 // Decides how long a run waits after a worker couldn't read its payload (H16.17). During a deployment, a newer worker soon can.
 
-import { UNREADABLE } from "../base/notstarted.ts";
 import { resultOutcome, type ResultCursor } from "../jobs/items.ts";
 import type { State } from "../jobs/state.ts";
 import { liveState } from "../jobs/tables/livetable.ts";
 import { limits } from "../limits.ts";
 
-export function isUnreadable({ outcome, text }: Pick<ResultCursor, "outcome" | "text">): boolean {
-  return outcome === resultOutcome.notStarted && text.startsWith(UNREADABLE);
+export function isUnreadable({ outcome, cause }: Pick<ResultCursor, "outcome" | "cause">): boolean {
+  return outcome === resultOutcome.notStarted && cause === "unreadable";
 }
 
 /** The pause before the run's next attempt, or undefined if it has waited long enough, and fails. */

@@ -3,6 +3,7 @@
 import type { Snooze, StepRecord, StepsAtStart } from "../definition/steps.ts";
 import type { WorkflowNews, WorkflowSync } from "../definition/workflows.ts";
 import type { System, Timer } from "../system.ts";
+import type { ResultCause } from "../base/notstarted.ts";
 
 export const outputStreams = ["stdout", "stderr", "response", "log"] as const;
 export type OutputStream = (typeof outputStreams)[number];
@@ -63,6 +64,7 @@ export type RunOutcome =
       readonly isLost?: true;
       /** An HTTP job's request was never sent. */
       readonly isUnsent?: true;
+      readonly cause?: ResultCause;
       readonly deadline?: Deadline;
       /** The command had exited before its attempt was aborted, so this outcome stands. */
       readonly endedBeforeStop?: true;

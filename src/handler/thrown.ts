@@ -15,7 +15,8 @@ const UNREADABLE = "the handler threw a value that can't be read";
 export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   const error = thrownText(thrown);
   const mark = (name: symbol): unknown => orElse(() => (thrown as Record<symbol, unknown>)[name], undefined);
-  if (mark(IS_UNREADABLE) === true) return { ok: false, error, waitMs: limits.unreadablePauseMaxMs, isGivenBack: true };
+  if (mark(IS_UNREADABLE) === true)
+    return { ok: false, error, waitMs: limits.unreadablePauseMaxMs, isGivenBack: true, cause: "unreadable" };
   output.write("log", `error ${orElse(() => (typeof thrown === "string" ? thrown : inspect(thrown, { depth: CAUSES_MAX })), error)}\n`);
   if (mark(IS_FINAL) === true) return { ok: false, error, isFinal: true };
   const waitMs = mark(WAIT_MS);

@@ -5,6 +5,9 @@ import { ByteWriter, lenientText, shortAscii } from "../base/bytes.ts";
 import type { EventSpan } from "../definition/spec.ts";
 import { limits } from "../limits.ts";
 import { warnedText } from "./warnings.ts";
+import { resultCauses, type ResultCause } from "../base/notstarted.ts";
+import { introducedIn } from "../base/state-versions.ts";
+import { causeOfText } from "../migrations/old-errors.ts";
 
 export const planType = {
   due: 1, start: 2, range: 3, unsure: 4, turn: 5, passed: 6, owed: 7, yield: 8, paused: 9, skip: 10, park: 11, release: 12,
@@ -279,6 +282,8 @@ export const resultOutcome = {
 } as const;
 /** From version 3 of the state on: completed, with the id of its job in place of a text. */
 const NAMED = 5;
+/** From version 9 of the state on: the text follows one byte, which has the real outcome and its cause. */
+const CAUSED = 11;
 /** Bytes of a result item before its text: the error, or the result of an attempt that completed. */
 const RESULT_BYTES = 41;
 /** From version 6 of the state on, the upper half of the outcome's byte has the bits of a text's length beyond 16 (H47). */
@@ -292,6 +297,16 @@ function textBytes(view: DataView, at: number): number {
   return view.getUint16(at + RESULT_BYTES - 2, true) | ((view.getUint8(at + OUTCOME_AT) >> 4) << 16);
 }
 
+/** Within a node, an outcome travels as one byte, whose upper half has its cause. */
+export function withCause(outcome: number, cause: ResultCause | undefined): number {
+  return cause === undefined ? outcome : outcome | ((resultCauses.indexOf(cause) + 1) << 4);
+}
+
+function mayHaveCause(outcome: number): boolean {
+  const { failed, notStarted, gaveUp, unsent } = resultOutcome;
+  return outcome === failed || outcome === notStarted || outcome === gaveUp || outcome === unsent;
+}
+
 /** What is reported in place of a text that is too long. */
 function withoutText(outcome: number): [outcome: number, text: string] {
   if (outcome !== resultOutcome.completed && outcome !== resultOutcome.warned) return [outcome, ""];
@@ -301,25 +316,35 @@ function withoutText(outcome: number): [outcome: number, text: string] {
 export class ResultWriter {
   count = 0;
   private readonly out = new ByteWriter(4096);
+  private readonly writesCauses: () => boolean;
+
+  /** `writesCauses` says whether every reader knows them. Otherwise, a reader takes the cause from the text. */
+  constructor(writesCauses: () => boolean = () => false) {
+    this.writesCauses = writesCauses;
+  }
 
   /**
    * `retryAtMs`: in an entry, when the next attempt is due if this one failed and may be repeated; 0 for never (computed by the leader). Of
    * one that was not started, from version 2 of the state on: when it is due again at the earliest, with the reason as its text. In
    * what a node sends to its leader, how early it may be at most, by the same clock as `endAtMs`; 0 where nothing was asked for.
    */
-  add(sequence: number, token: number, outcome: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
-    this.head(sequence, token, outcome, startAtMs, endAtMs, retryAtMs);
+  add(sequence: number, token: number, caused: number, startAtMs: number, endAtMs: number, retryAtMs: number, text: string): void {
+    const outcome = caused & OUTCOME_MASK;
+    const isCaused = (text !== "" || caused !== outcome) && mayHaveCause(outcome) && this.writesCauses();
+    const code = isCaused ? CAUSED : outcome;
+    this.head(sequence, token, code, startAtMs, endAtMs, retryAtMs);
     const { out } = this;
     out.u16(0);
-    if (text === "") return;
+    if (text === "" && !isCaused) return;
     const at = out.length - RESULT_BYTES;
-    const bytes = out.text(text);
+    if (isCaused) out.u8(caused);
+    const bytes = Number(isCaused) + out.text(text);
     out.patchU16(at + RESULT_BYTES - 2, bytes);
     if (bytes <= SHORT_TEXT_MAX_BYTES) return;
-    if (bytes <= LONG_TEXT_MAX_BYTES) return void (out.written(at)[OUTCOME_AT] = outcome | ((bytes >> 16) << 4));
+    if (bytes <= LONG_TEXT_MAX_BYTES) return void (out.written(at)[OUTCOME_AT] = code | ((bytes >> 16) << 4));
     out.cut(at);
     this.count--;
-    const [instead, note] = withoutText(outcome);
+    const [instead, note] = withoutText(caused);
     this.add(sequence, token, instead, startAtMs, endAtMs, retryAtMs, note);
   }
 
@@ -330,7 +355,8 @@ export class ResultWriter {
 
   /** The item that a cursor stands on, with these times. */
   copy(item: ResultCursor, startAtMs: number, endAtMs: number): void {
-    if (!item.isNamed) return this.add(item.sequence, item.token, item.outcome, startAtMs, endAtMs, item.retryAtMs, item.text);
+    const outcome = withCause(item.outcome, item.cause);
+    if (!item.isNamed) return this.add(item.sequence, item.token, outcome, startAtMs, endAtMs, item.retryAtMs, item.text);
     this.head(item.sequence, item.token, NAMED, startAtMs, endAtMs, 0);
     item.copyId(this.out);
   }
@@ -358,14 +384,26 @@ export class ResultWriter {
 
 /** Whether packed result items end where they say, each with a known outcome: for what comes from another node. */
 export function resultsAreWhole(items: Uint8Array): boolean {
+  return versionOfResults(items) !== Number.POSITIVE_INFINITY;
+}
+
+/** The state version that packed result items need; Infinity unless they are whole. */
+export function versionOfResults(items: Uint8Array): number {
   const view = new DataView(items.buffer, items.byteOffset, items.byteLength);
   let at = 0;
+  let version = 1;
   while (at + RESULT_BYTES <= items.length) {
-    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) > resultOutcome.unsent) return false;
-    if ((view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK) === NAMED && textBytes(view, at) > SHORT_TEXT_MAX_BYTES) return false;
-    at += RESULT_BYTES + textBytes(view, at);
+    const code = view.getUint8(at + OUTCOME_AT) & OUTCOME_MASK;
+    const length = textBytes(view, at);
+    if (code > CAUSED || (code === NAMED && length > SHORT_TEXT_MAX_BYTES)) return Number.POSITIVE_INFINITY;
+    if (code === CAUSED) {
+      const caused = items[at + RESULT_BYTES] ?? 0;
+      if (length === 0 || !mayHaveCause(caused & OUTCOME_MASK) || caused >> 4 > resultCauses.length) return Number.POSITIVE_INFINITY;
+      version = introducedIn.reasonCodes;
+    }
+    at += RESULT_BYTES + length;
   }
-  return at === items.length;
+  return at === items.length ? version : Number.POSITIVE_INFINITY;
 }
 
 /** Cuts packed result items into pieces that each fit into a message. */
@@ -389,6 +427,7 @@ export class ResultCursor {
   sequence = 0;
   token = 0;
   outcome = 0;
+  cause: ResultCause | undefined;
   startAtMs = 0;
   endAtMs = 0;
   retryAtMs = 0;
@@ -416,7 +455,11 @@ export class ResultCursor {
     this.retryAtMs = view.getFloat64(at + 31, true);
     const length = textBytes(view, at);
     this.idLength = code === NAMED ? length : 0;
-    this.text = length === this.idLength ? "" : lenientText(this.items.subarray(at + 41, at + 41 + length));
+    this.text = length === this.idLength ? "" : lenientText(this.items.subarray(at + (code === CAUSED ? 42 : 41), at + 41 + length));
+    if (code === CAUSED) {
+      this.outcome = view.getUint8(at + 41) & OUTCOME_MASK;
+      this.cause = resultCauses[(view.getUint8(at + 41) >> 4) - 1];
+    } else this.cause = this.text !== "" && mayHaveCause(code) ? causeOfText(this.text) : undefined;
     this.at = at + 41 + length;
     return true;
   }

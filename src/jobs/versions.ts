@@ -10,7 +10,7 @@ import { PawlError } from "../base/errors.ts";
 import { NEWEST_STATE_VERSION } from "../base/state-versions.ts";
 import { hasFarRuleDate, storesSpec } from "./changed-specs.ts";
 import { commandKind, commandsOf } from "./command.ts";
-import { FIRST_NEW_PLAN_TYPE, planType, planTypesIn, resultsAreWhole } from "./items.ts";
+import { FIRST_NEW_PLAN_TYPE, planType, planTypesIn, versionOfResults } from "./items.ts";
 import { limits } from "../limits.ts";
 import type { Change } from "./views.ts";
 
@@ -58,7 +58,7 @@ export function upgradePending(state: { readonly versions: Versions; readonly ve
 function versionOf(versions: Versions, kind: number, body: Uint8Array): number {
   const needed = versions.commands.get(kind) ?? Number.POSITIVE_INFINITY;
   if (kind === commandKind.plan) return Math.max(needed, versionOfItems(versions, body));
-  return kind === commandKind.results && !resultsAreWhole(body) ? Number.POSITIVE_INFINITY : needed;
+  return kind === commandKind.results ? Math.max(needed, versionOfResults(body)) : needed;
 }
 
 function versionOfItems(versions: Versions, items: Uint8Array): number {

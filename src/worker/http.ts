@@ -113,5 +113,5 @@ function givenBack({ host }: URL, restMs: number, system: System): RunOutcome {
   const waitMs = Math.ceil(restMs * (1 + system.random() / 2));
   const why = `${limits.circuitFailures} connections in a row failed`;
   const error = `${host}: not attempted because ${why}; requests are on hold until ${until}`;
-  return { ok: false, error, waitMs, isGivenBack: true };
+  return { ok: false, error, waitMs, isGivenBack: true, cause: "held_back" };
 }

@@ -30,7 +30,7 @@ import { Histogram } from "../base/histogram.ts";
 import { NODE_LEFT } from "../base/notstarted.ts";
 import { parseExecutionId, tokenText } from "../base/token.ts";
 import type { HeldAttempt } from "../jobs/attach.ts";
-import { resultOutcome } from "../jobs/items.ts";
+import { resultOutcome, withCause } from "../jobs/items.ts";
 import { warnedText } from "../jobs/warnings.ts";
 import { limits } from "../limits.ts";
 import { failedWith, NODE_IS_LEAVING } from "./executor.ts";
@@ -495,7 +495,8 @@ export class Runner {
   /** (R7) */
   private addGivenBack({ sequence, token, deliverOnce }: Attempt): void {
     const endAtMs = this.options.system.wallMs();
-    if (!deliverOnce) this.results.add(sequence, token, resultOutcome.notStarted, 0, endAtMs, NODE_LEFT, endAtMs + 1);
+    const outcome = withCause(resultOutcome.notStarted, "stopping");
+    if (!deliverOnce) this.results.add(sequence, token, outcome, 0, endAtMs, NODE_LEFT, endAtMs + 1);
   }
 
   private noteLateness({ past, scheduledAtMs }: StartBatch, i: number, startAtMs: number): void {
@@ -520,7 +521,7 @@ export class Runner {
       const unsuccessful = verdict === "cancelled" ? resultOutcome.cancelled : failed;
       const retryAtMs = outcome.waitMs === undefined ? 0 : endAtMs + outcome.waitMs;
       const isGivenBack = outcome.isGivenBack === true && verdict === undefined;
-      const how = isGivenBack ? resultOutcome.notStarted : unsuccessful;
+      const how = withCause(isGivenBack ? resultOutcome.notStarted : unsuccessful, outcome.cause);
       this.results.add(sequence, token, how, isGivenBack ? 0 : startAtMs, endAtMs, outcome.error, retryAtMs);
     }
   }

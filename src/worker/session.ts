@@ -28,6 +28,7 @@ import { DetailsWriter, expectedDetailBytes } from "./startdetails.ts";
 import type { ResultBatch, StartBatch, StopBatch } from "./types.ts";
 import { ResultWindow } from "./result-window.ts";
 import { TargetReports, type TargetReport } from "./target-reports.ts";
+import { supports } from "../base/state-versions.ts";
 
 export type SessionMessage =
   /** Asks for a session. `known`: the newest session of its own that the node has applied. */
@@ -438,7 +439,7 @@ export class WorkerSession {
   }
 
   private send(sequences: readonly number[], nowMs: number): void {
-    const writer = new ResultWriter();
+    const writer = new ResultWriter(() => supports(this.state, "reasonCodes"));
     const { finished } = this;
     const { token, outcome, startAtMs, endAtMs, retryAtMs, sentAtMs } = finished;
     for (const sequence of sequences) {

@@ -31,6 +31,7 @@ export type ResultBatch = {
   readonly count: number;
   readonly sequences: Float64Array;
   readonly tokens: Float64Array;
+  /** Each may include a cause (`withCause`). */
   readonly outcomes: Uint8Array;
   readonly startAtMs: Float64Array;
   readonly endAtMs: Float64Array;

@@ -6,7 +6,7 @@ import { causeAt, causeNow } from "../../src/api/why/cause.ts";
 import type { Facts } from "../../src/api/why/facts.ts";
 import { TimeFormatter } from "../../src/api/why/moment.ts";
 import { fullHistory } from "../../src/api/why/past-state.ts";
-import { notStartedError, wasNeverStarted } from "../../src/base/notstarted.ts";
+import { notStartedError } from "../../src/base/notstarted.ts";
 import { answerFor } from "../../src/cluster/overview.ts";
 import type { Waits } from "../../src/jobs/views.ts";
 import type { WorkerOffer } from "../../src/jobs/attach.ts";
@@ -17,6 +17,7 @@ import { after } from "../jobs/chainplay.ts";
 import { everywhere, Play } from "../jobs/copyplay.ts";
 import { HOUR, Machine, NOON, SECOND, at, hourly, spec } from "../jobs/machine.ts";
 import { batchOf } from "../jobs/upsertplay.ts";
+import { wasNeverStarted } from "../../src/api/why/run-outcome.ts";
 
 class Cluster extends Machine {
   readonly session: number;

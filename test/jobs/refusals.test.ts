@@ -38,7 +38,10 @@ test("every row is used", () => {
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
   const source = files.map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
   const used = new Set(Array.from(source.matchAll(/\b(?:refused|refusal|clause)\(\s*"(\w+)"/g), ([, name]) => name));
-  assert.deepEqual([...refusalNames, ...clauseNames].filter((name) => !used.has(name)), []);
+  assert.deepEqual(
+    [...refusalNames, ...clauseNames].filter((name) => !used.has(name)),
+    [],
+  );
 });
 
 test("0.8.0's text of each refusal maps back to its name and values", () => {

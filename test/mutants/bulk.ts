@@ -94,7 +94,7 @@ export const bulk: readonly Mutant[] = [
   mutant("H11a", "a retried batch doesn't list the refused jobs", jobsBulk, {
     file: "src/jobs/tables/keys.ts",
     find: "...(refusedJobs && { refused: refusedJobs }), ",
-    put: "...(refused && { refused: [] }), ",
+    put: "...(refusedJobs && { refused: [] }), ",
   }),
   mutant("H16.4", "a batch schedules a job for an invalid time", jobsBulk, {
     file: "src/jobs/apply/applybulk.ts",

@@ -31,7 +31,15 @@ test("under a hold, the refusals of a batch are stored as 0.8.0 stores them", as
   const after = (...ids: string[]): JobSpec => spec({ kind: "after", upstreams: ids.map((jobId) => ({ jobId, on: "success" })) });
   const plain = ["a", "a", "odd", "b", "c"].map((id) => [id, spec(hourly)] as const);
   const commands = [
-    batchOf("chained", [["d", after("missing")], ["e", after("e")], ["f", after("x", "x")]], () => 0),
+    batchOf(
+      "chained",
+      [
+        ["d", after("missing")],
+        ["e", after("e")],
+        ["f", after("x", "x")],
+      ],
+      () => 0,
+    ),
     batchOf("plain", plain, (at) => (at === 2 ? -1 : NOON + HOUR)),
   ];
   const { Machine: Released } = await released<{ Machine: typeof Machine }>("test/jobs/machine.ts");

@@ -51,7 +51,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "definition", "jobs", "protocol", "api:types", ...everywhere],
   api: [
     "base", "definition", "jobs", "schedule", "protocol", "handler", "worker", "descriptions", "net/connections.ts",
-    "migrations/resaved.ts", ...everywhere,
+    "migrations/resaved.ts", "migrations/old-errors.ts", ...everywhere,
   ],
   cli: [
     "base", "definition", "jobs", "schedule", "net", "client", "api", "config", "node", "offline", "workernode", "threads/logoutput.ts",

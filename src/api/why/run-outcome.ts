@@ -4,7 +4,6 @@ import { advice, operand, typeable } from "../../base/values.ts";
 import { BUILT_IN_TYPES } from "../../definition/job-types.ts";
 import { JOB_PAUSED, operationIn } from "../../definition/stop-waits.ts";
 import { HOOK_WAIT, ON_HOLD, REQUESTS_WAIT, TARGET_WAIT } from "../../jobs/views/waiting.ts";
-import { isUnavailable, wasNeverStarted, whyUnsent } from "../../base/notstarted.ts";
 import { BACKLOG } from "../../jobs/history.ts";
 import { CROWDED } from "../../jobs/schedules/events.ts";
 import { EXPIRED } from "../../jobs/schedules/expiry.ts";
@@ -24,6 +23,8 @@ import type { DueTimes } from "../../schedule/schedule.ts";
 import { scheduleInWords } from "../../schedule/words.ts";
 import { formatInstant } from "../../base/time.ts";
 import type { PastState } from "./past-state.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
+import { UNSENT } from "../../base/notstarted.ts";
 
 type Explanation = Pick<Cause, "code" | "text" | "next">;
 
@@ -73,7 +74,7 @@ function explainStatus(facts: Facts, run: ExecutionView): Explanation {
     case "cancelled": {
       const unstarted = run.kind === "redrive" ? "after it had failed, so it may have done part of its work" : "before it started";
       const when = run.startAtMs === undefined ? unstarted : "after it started, so it may have done part of its work";
-      const how = run.reason?.startsWith("replaced") === true ? "replaced by a newer run" : "cancelled";
+      const how = textMeans("replaced", run.reason) ? "replaced by a newer run" : "cancelled";
       return { code: "cancelled", text: `It was ${how} ${when}.`, next: shows };
     }
     case "sleeping":
@@ -124,9 +125,22 @@ function explainWaitingRun(facts: Facts, run: ExecutionView, dueAtMs: number): E
   return { ...wait, text: `${wait.text} ${earlier}` };
 }
 
+/** True if a full disk kept the run's only attempt from starting. Always false after a retry, as earlier errors aren't kept. */
+export function wasNeverStarted({ attempt, losses, error }: Pick<ExecutionView, "attempt" | "losses" | "error">): boolean {
+  return attempt === 1 && losses === 1 && textMeans("disk_full", error);
+}
+
+/** If the run's error is about a request that was never sent and used no attempt, returns the reason. */
+function whyUnsent({ attempt, losses, error = "" }: ExecutionView): string | undefined {
+  if (losses === undefined) return undefined;
+  if (textMeans("unsent", error)) return error.slice(UNSENT.length);
+  // A worker hands a forbidden request back only for a while, and then fails it with the same text.
+  return textMeans("held_back", error) || (attempt === losses && textMeans("forbidden", error)) ? error : undefined;
+}
+
 function unsentText(run: ExecutionView): string | undefined {
   const { jobType, error = "", attempt, losses } = run;
-  if (jobType === "http" && isUnavailable(error) && attempt === losses)
+  if (jobType === "http" && textMeans("unavailable", error) && attempt === losses)
     return `Its target is unavailable, which used no attempt: ${error}.`;
   const reason = run.jobType === "http" ? whyUnsent(run) : undefined;
   if (reason === undefined) return undefined;

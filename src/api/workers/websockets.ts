@@ -305,7 +305,7 @@ export class WorkerSockets {
     if (message.kind === "welcome") {
       conn.followsMembers = !conn.isProxied;
       const servers = conn.isProxied ? [] : this.servers; // (S5)
-      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, takesTargets: true });
+      return this.send(conn, { kind: "welcome", clusterId: message.clusterId, servers, takesTargets: true, takesCauses: true });
     }
     if (message.kind === "start") return this.start(conn, message.batch);
     if (message.kind === "forget") this.forget(conn, new Set(message.tokens));

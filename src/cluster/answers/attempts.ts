@@ -7,8 +7,8 @@ import type { StoredEvent } from "../../jobs/tables/eventlog.ts";
 import type { State } from "../../jobs/state.ts";
 import type { AttemptView, ExecutionView } from "../../jobs/views.ts";
 import type { Read } from "./slices.ts";
-import { NO_ROOM_FOR_STEPS } from "../../base/notstarted.ts";
 import { limits } from "../../limits.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 const STEP_EVENTS = 32_768;
 
@@ -69,7 +69,7 @@ export class Attempts {
         attempts.push({ attempt, fencingToken: tokenText(token, shard), nodeId, startAtMs: atMs, status: "running" });
       } else if (status !== undefined && last?.status === "running") {
         const error = status === "retried" && removal !== "erased" ? attemptErrors.of(token) : undefined;
-        const isDeferred = error === NO_ROOM_FOR_STEPS;
+        const isDeferred = textMeans("no_room_for_steps", error);
         attempts[attempts.length - 1] = {
           ...last,
           endAtMs: atMs,

@@ -29,7 +29,6 @@ import { carryFailures, countFailure } from "../dead-letters/outcomes.ts";
 import { awaitsRunRoom } from "../run-room.ts";
 import { applyParking, awaitTarget, noteUnsentAttempt } from "../targets/apply.ts";
 import { isAtMostOnce } from "../delivery.ts";
-import { isUnavailable, UNREADABLE, wasNeverTried } from "../../base/notstarted.ts";
 import { keepPlace } from "../keys/places-in-order.ts";
 import { noteFailedNode } from "./failed-nodes.ts";
 import { CROWDED, recordEvents, isSeriesJob } from "../schedules/events.ts";
@@ -257,9 +256,9 @@ export function applyResults(state: State, items: Uint8Array): void {
   }
 }
 
-function hasSentNothing({ outcome, text }: ResultCursor): boolean {
-  if (outcome === resultOutcome.unsent) return !isUnavailable(text);
-  return (outcome === resultOutcome.failed || outcome === resultOutcome.notStarted) && wasNeverTried(text);
+function hasSentNothing({ outcome, cause }: ResultCursor): boolean {
+  if (outcome === resultOutcome.unsent) return cause !== "unavailable";
+  return (outcome === resultOutcome.failed || outcome === resultOutcome.notStarted) && (cause === "forbidden" || cause === "held_back");
 }
 
 function settleUnsent(state: State, slot: number, item: ResultCursor): void {
@@ -295,8 +294,10 @@ function settle(state: State, slot: number, item: ResultCursor): void {
   if (outcome === resultOutcome.notStarted) {
     state.handBacks.note(slot, state.clockMs, item.text !== "" && state.version > 1);
     if (state.version === 1) return requeueExecution(state, slot);
-    requeueExecution(state, slot, item.retryAtMs, item.text);
-    if (item.text.startsWith(UNREADABLE) && supports(state, "unreadablePayloads") && isSameRun(state, slot, item)) keepPlace(state, slot);
+    // An earlier attempt's error says more than that a worker stopped. This attempt is still among the counted ones.
+    const keepsError = item.cause === "stopping" && countedAttempts(state, slot) > 1 && supports(state, "keptErrors");
+    requeueExecution(state, slot, item.retryAtMs, keepsError ? "" : item.text, item.text || undefined);
+    if (item.cause === "unreadable" && supports(state, "unreadablePayloads") && isSameRun(state, slot, item)) keepPlace(state, slot);
     return;
   }
   if (isUnsent && awaitTarget(state, slot, item)) return;

@@ -59,7 +59,6 @@ import { handOverRun } from "../workflows/continued-runs.ts";
 import { decideId, settleId } from "../families/kept-ids.ts";
 import { forgetEvents, isSeriesJob, recordedEvents } from "../schedules/events.ts";
 import { EXPIRED, runExpiresAtMs } from "../schedules/expiry.ts";
-import { wasWorkerStopping } from "../../base/notstarted.ts";
 import { countOutcome, takeOutcome } from "./late-outcomes.ts";
 
 export const origin = { scheduled: 0, trigger: 1, redrive: 2, backfill: 3 } as const;
@@ -187,8 +186,7 @@ export function requeueExecution(state: State, slot: number, notBeforeMs = 0, wh
   }
   detach(state, slot);
   state.live.setLosses(slot, losses);
-  const hidesError = wasWorkerStopping(why) && countedAttempts(state, slot) > 0 && supports(state, "keptErrors");
-  if (why !== "" && !hidesError) state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
+  if (why !== "") state.cold.put(coldKeys.note(state.live.sequence[slot] as number), utf8Bytes(why));
   state.events.attemptErrors.add(state.live.token[slot] as number, cause);
   const usualMs = state.clockMs + Math.min(limits.requeueDelayMaxMs, (losses - 1) * limits.requeueDelayStepMs);
   queue(state, slot, skipsPause(state, slot, notBeforeMs) ? usualMs : Math.max(usualMs, notBeforeMs));

@@ -5,6 +5,7 @@ import { erasureLimits } from "../../limits/erasure.ts";
 import type { News } from "../about.ts";
 import type { HistoryRow } from "../history.ts";
 import { coldKeys, type ColdRows } from "../tables/cold.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 export type Erasure = {
   /** The log entry that erased the jobs. */
@@ -29,7 +30,7 @@ export const ERASED = "erased";
 
 /** A note stays a note, because it marks a warning. `result()` tells a replaced run by the first word. */
 export function erasedNote(note: string): string {
-  return note.startsWith("replaced") ? `replaced; ${ERASED}` : ERASED;
+  return textMeans("replaced", note) ? `replaced; ${ERASED}` : ERASED;
 }
 
 export class Erasures {

@@ -11,8 +11,8 @@ import { podWait } from "../views/pods.ts";
 import { isAvoidedBy, type UnfitNode } from "../views/unfit-nodes.ts";
 import { eligibleNodes, TARGET_WAIT, unansweredText } from "../views/waiting.ts";
 import type { StuckKind, StuckRuns } from "./facts.ts";
-import { isUnavailable } from "../../base/notstarted.ts";
 import { withFreedSlots } from "../targets/unanswered.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 /** Due runs that wait for nothing but a slot. `job` is the first of them. */
 export type SlotWait = {
@@ -126,7 +126,8 @@ export class StuckRunWatch {
       if (nowMs - ((isTrying ? live.startedAtMs : live.timerAtMs)[slot] as number) > targetLimits.trialMs) continue;
       const job = live.job[slot] as number;
       const known = byClass.get(jobs.class[job] as number);
-      const how = (): string => (isUnavailable(lastErrorOf(state, live.sequence[slot] as number) ?? "") ? "unavailable" : "unreachable");
+      const how = (): string =>
+        textMeans("unavailable", lastErrorOf(state, live.sequence[slot] as number)) ? "unavailable" : "unreachable";
       if (known !== undefined) known.count++;
       else byClass.set(jobs.class[job] as number, { job, count: 1, reason: () => `its target ${target} is ${how()}` });
     }

@@ -1,6 +1,6 @@
 // Lets a run wait for an unreachable target (H59). A parked run is in backoff until its wait runs out, or the leader releases it.
 
-import { isUnavailable, unsentError } from "../../base/notstarted.ts";
+import { UNSENT } from "../../base/notstarted.ts";
 import { supports } from "../../base/state-versions.ts";
 import { targetLimits } from "../../limits/targets.ts";
 import { planType, type PlanCursor, type ResultCursor } from "../items.ts";
@@ -16,8 +16,8 @@ import { giveUpPlace, keepPlace } from "../keys/places-in-order.ts";
  * Hands back a run whose request was never sent, or that the leader lets wait after a 502 or 503. Returns false if it can't wait, so that
  * the attempt counts as a failure.
  */
-export function awaitTarget(state: State, slot: number, { text, retryAtMs }: ResultCursor): boolean {
-  const wasSent = isUnavailable(text) && supports(state, "defaultTargetWaits");
+export function awaitTarget(state: State, slot: number, { text, cause, retryAtMs }: ResultCursor): boolean {
+  const wasSent = cause === "unavailable" && supports(state, "defaultTargetWaits");
   if (!wasSent && waitLeftMs(state, slot) <= 0) return false;
   const { live } = state;
   const losses = live.lossesOf(slot);
@@ -30,7 +30,7 @@ export function awaitTarget(state: State, slot: number, { text, retryAtMs }: Res
   const keepsPlace = waitsByDefault(state, slot);
   if (keepsPlace) keepPlace(state, slot);
   const untilMs = Math.max(state.clockMs + pauseMs, wasSent ? retryAtMs : 0);
-  requeueExecution(state, slot, untilMs, wasSent ? text : unsentError(text), undefined, keepsPlace);
+  requeueExecution(state, slot, untilMs, wasSent ? text : UNSENT + text, undefined, keepsPlace);
   return true;
 }
 

@@ -71,7 +71,8 @@ export class Exchange implements Dispatcher.DispatchHandler {
     if (status < 200) return;
     const { request, origin, context, circuits, system } = this.sending;
     circuits.answered(origin);
-    this.outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
+    const outcome = responseOutcome(request, status, headers, parseRetryAfter(headers, system.wallMs()), context.codes);
+    this.outcome = !outcome.ok && (status === 502 || status === 503) ? { ...outcome, cause: "unavailable" } : outcome;
     this.text = new BodyText(headers, context.output);
     if (context.news !== undefined) this.reason = new BodyReason();
     if (this.outcome.ok && context.keepsResult === true)
@@ -108,8 +109,9 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private failure(error: string, cause?: Error): RunOutcome {
     const { watch, context } = this.sending;
     if (this.isSent || context.hasSent) return failedWith(error);
+    if (cause !== undefined && isRefusedByGuard(cause)) return { ok: false, error, cause: "forbidden" };
     // A run that can't wait has simply timed out.
-    if (cause === undefined ? watch === undefined : isRefusedByGuard(cause)) return failedWith(error);
+    if (cause === undefined && watch === undefined) return failedWith(error);
     watch?.missed(cause !== undefined);
     return { ok: false, error, isUnsent: true };
   }

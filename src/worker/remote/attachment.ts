@@ -65,6 +65,7 @@ export class Attachment {
   private leaseUntilMs = Number.NEGATIVE_INFINITY;
   private isConnected = false;
   private isWelcome = false;
+  private takesCauses = false;
   private heardAtMs = 0;
   private leaving = false;
   private isChecking = false;
@@ -147,6 +148,7 @@ export class Attachment {
       case "welcome":
         if (frame.takesTargets !== true) return this.received({ kind: "refused", refusal: MEMBER_TOO_OLD });
         this.isWelcome = true;
+        this.takesCauses = frame.takesCauses === true;
         this.heardAtMs = this.system.monotonicMs();
         this.belongsTo(frame.clusterId);
         for (const each of [...this.newestProgress.values(), ...this.currentSteps.values()]) this.ask(each);
@@ -238,7 +240,7 @@ export class Attachment {
         text: batch.texts?.[i],
       });
     }
-    if (this.isConnected) this.io.send({ kind: "results", batch });
+    if (this.isConnected) this.io.send({ kind: "results", batch, ...(this.isWelcome && this.takesCauses && { takesCauses: true }) });
   }
 }
 

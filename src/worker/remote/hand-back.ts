@@ -28,7 +28,7 @@ export function handingBack(executor: Executor, worker: string, system: Pick<Sys
       const remedy = outcome.ok ? undefined : REMEDIES.find(([onMember]) => onMember.test(outcome.error));
       if (outcome.ok || remedy === undefined) return outcome;
       const error = `on the worker ${worker}: ${outcome.error.replace(...remedy)}`;
-      return handedBackOrFailed(error, context, system);
+      return { ...handedBackOrFailed(error, context, system), ...(outcome.cause && { cause: outcome.cause }) };
     },
   };
 }

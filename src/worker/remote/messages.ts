@@ -52,7 +52,8 @@ type Forget = { readonly kind: "forget"; readonly tokens: readonly number[] };
 export type WorkerFrame =
   | { readonly kind: "hello"; readonly hello: WorkerHello }
   | Beat
-  | { readonly kind: "results"; readonly batch: ResultBatch }
+  /** `takesCauses` repeats the welcome. A member without it finds the causes in the texts. */
+  | { readonly kind: "results"; readonly batch: ResultBatch; readonly takesCauses?: true }
   | OutputFrame
   | RequestFrame
   /** The worker process is exiting. */
@@ -71,7 +72,13 @@ export type OutputFrame = {
 export type MemberFrame =
   /** `servers` lists the API addresses of all members, or none behind a proxy. */
   /** A worker refuses a member without `takesTargets` as too old. */
-  | { readonly kind: "welcome"; readonly clusterId: string; readonly servers: readonly string[]; readonly takesTargets?: true }
+  | {
+      readonly kind: "welcome";
+      readonly clusterId: string;
+      readonly servers: readonly string[];
+      readonly takesTargets?: true;
+      readonly takesCauses?: true;
+    }
   /** The members have changed since the welcome. */
   | { readonly kind: "members"; readonly servers: readonly string[] }
   | { readonly kind: "refused"; readonly refusal: AttachRefusal }

@@ -3,7 +3,7 @@
 // the worker is upgraded.
 
 import { ByteWriter } from "../../base/bytes.ts";
-import { resultOutcome } from "../../jobs/items.ts";
+import { resultOutcome, withCause } from "../../jobs/items.ts";
 import { maxStateVersion } from "../../jobs/versions.ts";
 import { limits } from "../../limits.ts";
 import { detailsOf, type StartDetails } from "../startdetails.ts";
@@ -47,7 +47,7 @@ export function siftForOlder(
     texts,
     sequences: pickRows(batch.sequences, refused),
     tokens: pickRows(batch.tokens, refused),
-    outcomes: new Uint8Array(count).fill(resultOutcome.notStarted),
+    outcomes: new Uint8Array(count).fill(withCause(resultOutcome.notStarted, "held_back")),
     startAtMs: all(0),
     endAtMs: all(wallMs),
     retryAtMs: all(wallMs + limits.olderWorkerWaitMs),

@@ -4,7 +4,7 @@
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
-import { ResultCursor, ResultWriter, resultsAreWhole, splitResults } from "../../jobs/items.ts";
+import { ResultCursor, ResultWriter, resultsAreWhole, splitResults, withCause } from "../../jobs/items.ts";
 import { limits } from "../../limits.ts";
 import { outputStreams } from "../executor.ts";
 import { readReplay, REPLAYED, replayFlag, writeReplay } from "../output/replays.ts";
@@ -40,7 +40,7 @@ export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
     out.f64(frame.wallMs);
     out.f64(frame.newest);
     out.u8(frame.leaving ? 1 : 0);
-  } else if (frame.kind === "results") out.raw(encodeResults(frame.batch));
+  } else if (frame.kind === "results") out.raw(encodeResults(frame.batch, frame.takesCauses === true));
   else if (frame.kind === "output") {
     out.string(frame.executionId);
     out.u16(Math.floor(frame.attempt));
@@ -139,8 +139,9 @@ function finite(value: number): number {
   return value;
 }
 
-function encodeResults({ count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts }: ResultBatch): Uint8Array {
-  const writer = new ResultWriter();
+function encodeResults(batch: ResultBatch, takesCauses: boolean): Uint8Array {
+  const { count, sequences, tokens, outcomes, startAtMs, endAtMs, retryAtMs, texts } = batch;
+  const writer = new ResultWriter(() => takesCauses);
   for (let i = 0; i < count; i++) {
     const [sequence, token, outcome] = [sequences[i] as number, tokens[i] as number, outcomes[i] as number];
     writer.add(sequence, token, outcome, startAtMs[i] as number, endAtMs[i] as number, retryAtMs?.[i] ?? 0, texts?.[i] ?? "");
@@ -153,9 +154,9 @@ function decodeResults(items: Uint8Array): ResultBatch {
   const rows: [number, number, number, number, number, number, string][] = [];
   const item = new ResultCursor(items);
   while (item.next()) {
-    const { sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text } = item;
+    const { sequence, token, outcome, cause, startAtMs, endAtMs, retryAtMs, text } = item;
     for (const time of [token, startAtMs, endAtMs, retryAtMs]) if (finite(time) < 0) throw unreadable();
-    rows.push([sequence, token, outcome, startAtMs, endAtMs, retryAtMs, text]);
+    rows.push([sequence, token, withCause(outcome, cause), startAtMs, endAtMs, retryAtMs, text]);
   }
   const column = (at: 0 | 1 | 3 | 4 | 5): Float64Array => Float64Array.from(rows, (row) => row[at]);
   const [sequences, tokens, startAtMs, endAtMs, retryAtMs] = [column(0), column(1), column(3), column(4), column(5)];

@@ -31,6 +31,7 @@ import { lastErrorOf } from "../../../jobs/alerts/messages.ts";
 import { wholeDefinition } from "../../../jobs/views/bodies.ts";
 import { keyForLog, seenKey } from "../../../jobs/tables/keys.ts";
 import { settingNames } from "../../../jobs/tables/settings.ts";
+import { textMeans } from "../../../migrations/old-errors.ts";
 
 export type OutcomeSources = { readonly state: State; readonly history: Pick<HistoryReader, "record">; readonly progress: ProgressBoard };
 /** Yields after each history record, so that other work can go on. */
@@ -231,7 +232,7 @@ function isScheduledOrRedrive(run: RunKey): boolean {
 }
 
 function wasReplaced(record: HistoryRow): boolean {
-  return record.ending === ending.cancelled && record.note.startsWith("replaced");
+  return record.ending === ending.cancelled && textMeans("replaced", record.note);
 }
 
 function editsOf({ definition }: FoundJob): Turn[] {

@@ -1,7 +1,6 @@
 // Counts jobs and unfinished runs by namespace, type, queue and state (H42). Each row remembers what it was counted as, so a query recounts
 // only the rows that changed or became due since the last one. Nothing is kept until the first query.
 
-import { wasWorkerStopping } from "../../../base/notstarted.ts";
 import { lastErrorOf } from "../../../jobs/alerts/messages.ts";
 import { endings } from "../../../jobs/history.ts";
 import type { State } from "../../../jobs/state.ts";
@@ -16,6 +15,7 @@ import { countOfJob, countOfRun } from "../../../jobs/counted.ts";
 import { RowHeap, type HeapColumns } from "../../../base/row-heap.ts";
 import type { System } from "../../../system.ts";
 import type { Read, Slices } from "../slices.ts";
+import { textMeans } from "../../../migrations/old-errors.ts";
 
 /** A row's cell is `number * CELLS + kind`, plus the flags below, or 0 if it is unused. The number is an index in `byNumber`. */
 const kinds = { idle: 0, scheduled: 1, due: 2, paused: 3, queued: 4, running: 5, retrying: 6, sleeping: 7 } as const;
@@ -455,7 +455,7 @@ function mayFollowStop({ live, targetWaits }: State, slot: number): boolean {
 /** Since when a retrying run has failed without finishing a step. A worker that stops and hands it back is no failure. */
 export function troubleOf(state: State, slot: number): { readonly sinceMs: number | undefined; readonly hasOwnError: boolean } {
   const { live, failedNodes, targetWaits, handBacks } = state;
-  const hasOwnError = !mayFollowStop(state, slot) || !wasWorkerStopping(lastErrorOf(state, live.sequence[slot] as number) ?? "");
+  const hasOwnError = !mayFollowStop(state, slot) || !textMeans("stopping", lastErrorOf(state, live.sequence[slot] as number));
   const stored = [failedNodes.of(slot)?.sinceMs, targetWaits.rows.get(slot)?.sinceAtMs].filter((atMs) => atMs !== undefined);
   if (stored.length === 0 && !hasOwnError) return { sinceMs: undefined, hasOwnError };
   const attemptAtMs = handBacks.before(slot, (live.attempt[slot] as number) + 1)?.sinceMs ?? live.startedAtMs[slot];
