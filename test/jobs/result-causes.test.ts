@@ -31,7 +31,7 @@ function decided({ outcome, failsFirst }: Case, cause: ResultCause | undefined, 
   const { state } = machine;
   machine.entry([{ kind: "raiseVersion", to: 9 }]);
   const session = machine.up("a");
-  const settings = { jobType: "http", hasPayload: true, targetWaitMs: 600 * SECOND, concurrencyKey: "k", keyOrder: true } as const;
+  const settings = { jobType: "http", hasPayload: true, targetWaitMs: 600 * SECOND, concurrencyKey: "k" } as const;
   machine.create("j", spec(at(NOON), settings, { payload: { url: "http://app.example/" } }), NOON);
   machine.fire("j", 0, session);
   const slot = machine.only("j");

@@ -11,7 +11,7 @@ const [simulated, library, units] = [
 // oxfmt-ignore
 export const largeValues: readonly Mutant[] = [
   mutant("H47b", "a result's length has only 16 bits", units, {
-    file: "src/jobs/items.ts", find: "outcome | ((bytes >> 16) << 4)", put: "outcome",
+    file: "src/jobs/items.ts", find: "code | ((bytes >> 16) << 4)", put: "code",
   }),
   mutant("H47a", "a run has the smaller limits", library, {
     file: "src/jobs/workflows/rules.ts", find: 'if (supports(state, "oneSizeLimit")) return "one";', put: "",

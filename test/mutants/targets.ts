@@ -73,7 +73,7 @@ export const targets: readonly Mutant[] = [
     file: "src/jobs/apply/applychanges.ts", find: "  correctRuns(state, job);", put: "",
   }),
   mutant("H12a", "a run that got a 503 takes a new definition", siteTests, {
-    file: "src/jobs/apply/applyitems.ts", find: "return !isUnavailable(text);", put: "return true;",
+    file: "src/jobs/apply/applyitems.ts", find: 'return cause !== "unavailable";', put: "return true;",
   }),
   mutant("H59i", "a 502 or 503 uses an attempt", siteTests, {
     file: "src/dispatch/desk.ts", find: "if (isWaiting) item.outcome = resultOutcome.unsent;", put: "",
