@@ -20,6 +20,7 @@ import { limits } from "../../src/limits.ts";
 import { badJobs, good } from "./badjobs.ts";
 import { FakeBackend } from "./fakebackend.ts";
 import { TOKEN, TestSystem, ask, face } from "./harness.ts";
+import { refusal as namedRefusal, RefusalError } from "../../src/jobs/refusals.ts";
 
 const PATH = "/api/v1/jobs/batch";
 const NDJSON = { "content-type": "application/x-ndjson" };
@@ -476,7 +477,7 @@ test("the refusal of a whole list has its reason", async () => {
   const { api, backend } = await gatedFace();
   const sending = send(api, jobs(2).join("\n"), "?if_exists=keep");
   await until("the core has the jobs", () => backend.held.length === 1);
-  backend.held[0]?.open(new PawlError("unauthorized", "this token is unknown, expired or revoked"));
+  backend.held[0]?.open(new RefusalError(namedRefusal("bad_token")));
   assert.match(JSON.stringify(await sending), /"reason":"bad_token"/);
 });
 

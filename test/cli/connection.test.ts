@@ -136,7 +136,7 @@ test("token files as people save them are read, or refused with the cause", (t) 
 });
 
 test("who has the wrong token hears which one it was", async (t) => {
-  const body = { code: "unauthorized", detail: "this token is not known here" };
+  const body = { type: "urn:pawl:problem:unauthorized", code: "unauthorized", reason: "bad_token", detail: "this token is not known here" };
   const server = await fakeServer(t, { "GET /api/v1/nodes": { status: 401, body } });
   const file = join(folder(t), "short");
   writeFileSync(file, "secret\n");

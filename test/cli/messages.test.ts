@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TOKEN, face } from "../api/harness.ts";
 import { fakeServer, ranWith } from "./helpers.ts";
+import { refusal, wording } from "../../src/jobs/refusals.ts";
 
 test("API errors name the flag that was typed", async (t) => {
   const { api } = await face();
@@ -34,11 +35,14 @@ test("API errors name the flag that was typed", async (t) => {
 });
 
 test("a job that exists, and a job with nothing to redrive", async (t) => {
-  const detail = "the newest execution of f6 did not fail, or somebody has decided about it already";
-  const taken = "job nightly exists; update it with PUT or choose another job_id";
+  const detail = wording(refusal("nothing_to_redrive", { jobId: "f6" }));
+  const taken = wording(refusal("job_exists", { jobId: "nightly" }));
   const { env } = await fakeServer(t, {
-    "POST /api/v1/jobs": { status: 409, body: { code: "exists", detail: taken } },
-    "POST /api/v1/dead-letters/f6/redrive": { status: 409, body: { code: "conflict", detail } },
+    "POST /api/v1/jobs": { status: 409, body: { type: "urn:pawl:problem:exists", code: "exists", reason: "job_exists", detail: taken } },
+    "POST /api/v1/dead-letters/f6/redrive": {
+      status: 409,
+      body: { type: "urn:pawl:problem:conflict", code: "conflict", reason: "nothing_to_redrive", detail },
+    },
   });
   const exists = "pawl: nightly already exists. To change it: `pawl job update nightly`\n";
   assert.deepEqual(await ranWith(["job", "add", "--id", "nightly", "--", "true"], { env }), { code: 1, stdout: "", stderr: exists });

@@ -75,7 +75,7 @@ test("advice follows an error's reason, whatever its wording", () => {
   for (const flag of ["force", "fresh", "restart", "retry"])
     assert.match(refusalText({ code: "conflict", reason: `needs_${flag}`, message: "no" }), new RegExp(`^no; .*--${flag}`));
   const message = "a is a workflow; say whether to resume or to start fresh";
-  assert.match(refusalText({ code: "conflict", message }), /--resume/);
+  assert.match(refusalText({ code: "conflict", message, reason: "needs_steps" }), /--resume/);
   assert.equal(refusalText({ code: "conflict", message, reason: "newer" }), message);
 });
 

@@ -22,7 +22,7 @@ type Receiver = (context: RunContext) => RunOutcome | Promise<RunOutcome>;
 type Attempt = { readonly atMs: number; readonly executionId: string };
 
 const up: Receiver = () => succeeded;
-const down: Receiver = () => failedWith("HTTP 503");
+const down: Receiver = () => ({ ok: false, error: "HTTP 503", cause: "unavailable" });
 
 /** A cluster with one alert, "page". Each shell job fails. */
 class Scenario {

@@ -27,7 +27,8 @@ const refuses: Receiver = () => ({ ok: false, error: "connection refused", isUns
 const hangs: Receiver = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(failedWith("aborted"))));
 
 function responds(status: number): Receiver {
-  return () => failedWith(`HTTP ${status}`);
+  const isUnavailable = status === 502 || status === 503;
+  return () => ({ ok: false, error: `HTTP ${status}`, ...(isUnavailable && { cause: "unavailable" }) });
 }
 
 /** One node. A job's id is the host that it first calls, a dot and a number. Hosts that begin with "hung" never respond. */

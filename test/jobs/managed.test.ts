@@ -167,6 +167,6 @@ test("H28f: if_exists=replace can't take over a managed job", () => {
   cluster.create(cluster.begin(), "a");
   const before = cluster.standing("a");
   const reply = cluster.reply(batchOf({ ifExists: "replace" }, ["a", spec(at(NOON + DAY_MS))]));
-  assert.match(JSON.stringify(reply), /"code":"exists","message":"job a is managed by `pawl apply` as shop/);
+  assert.match(JSON.stringify(reply), /"code":"exists","name":"managed_by_apply","values":\{"jobId":"a","manager":"shop"\}/);
   assert.deepEqual(cluster.standing("a"), before);
 });

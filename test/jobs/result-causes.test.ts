@@ -8,6 +8,7 @@ import { ResultCursor, resultOutcome, resultsAreWhole, ResultWriter, withCause }
 import { checkProposable } from "../../src/jobs/versions.ts";
 import { decodeWorkerFrame, encodeWorkerFrame } from "../../src/worker/remote/wire.ts";
 import { at, Machine, NOON, SECOND, spec } from "./machine.ts";
+import { causeOfText } from "../../src/migrations/old-errors.ts";
 
 type Case = { readonly outcome: keyof typeof resultOutcome; readonly oldText: string; readonly failsFirst?: true };
 
@@ -69,6 +70,10 @@ test("a cause is written only for readers that know it, and an ordinary result n
   const command = encodeCommand({ kind: "results", items: itemOf(caused, "HTTP 503", true) });
   assert.throws(() => checkProposable({ versions, version: 8 }, command), { code: "conflict" });
   checkProposable({ versions, version: 9 }, command);
+});
+
+test("a member of 0.8.0 finds the cause in the text of a node that leaves", () => {
+  assert.equal(causeOfText(NODE_LEFT), "stopping");
 });
 
 test("a cause survives a copy, an empty text and a long one", () => {

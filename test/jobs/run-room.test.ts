@@ -68,7 +68,7 @@ test("H4f: a job that waits for room can be changed, paused and deleted", () => 
     for (const jobId of ["j", "gone"]) play.add(jobId, job);
     play.tick(SECOND);
     assert.equal(play.ask({ kind: "update", jobId: "j", patch: { description: "changed" } }), "updated");
-    assert.match(play.ask({ kind: "trigger", jobId: "j" }), /live executions are in use/);
+    assert.match(play.ask({ kind: "trigger", jobId: "j" }), /unfinished runs was reached/);
     assert.equal(play.ask({ kind: "pause", jobId: "j" }), "paused");
     assert.equal(play.ask({ kind: "resume", jobId: "j" }), "resumed");
     assert.equal(play.ask({ kind: "cancel", jobId: "gone", running: "leave" }), "cancelled");

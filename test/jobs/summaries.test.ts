@@ -38,7 +38,7 @@ test("H28f: a finished summary needs room in its quota to run again", () => {
   }
   play.set(settingNames.namespace("default"), { jobs: 1 });
   play.add("other", spec(at(NOON + 3_600_000)));
-  assert.match(play.ask({ kind: "summarize", jobId: "summary" }), /has as many jobs as it may have/);
+  assert.match(play.ask({ kind: "summarize", jobId: "summary" }), /has reached its limit of 1 jobs/);
   play.ask({ kind: "cancel", jobId: "other", running: "leave" });
   assert.equal(play.ask({ kind: "summarize", jobId: "summary" }), "summarizing");
 });

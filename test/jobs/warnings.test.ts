@@ -17,6 +17,7 @@ import { detailedEvents } from "../../src/worker/alerts/context.ts";
 import { severityOf, alertTitle } from "../../src/worker/alerts/message.ts";
 import { Crashable } from "../storage/bench.ts";
 import { at, everySecond, Machine, NOON, SECOND, spec } from "./machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 class Cluster extends Machine {
   readonly session: number;
@@ -152,6 +153,7 @@ test("the refusal of an ended job's id offers another id first, and says what de
   const cluster = new Cluster();
   cluster.create("once", spec(at(NOON)), NOON);
   cluster.run("completed", "", "once");
-  const reply = JSON.stringify(cluster.create("once", spec(at(NOON)), NOON));
-  assert.match(reply, /has run and ended \(completed\); choose another job_id.* then shows as cancelled, but its runs stay/);
+  const reply = cluster.create("once", spec(at(NOON)), NOON);
+  assert.ok(reply.kind === "refused");
+  assert.match(wording(reply), /has already finished \(completed\); choose another job_id.* then shows as cancelled, but its runs stay/);
 });

@@ -139,7 +139,7 @@ test("a namespace's job quota applies to single jobs and batches, and a deletion
   make("x");
   quota(2);
   assert.deepEqual([make("y"), make("other", "b")], ["submitted", "submitted"]);
-  assert.match(make("z"), /^capacity: a has as many jobs as it may have, 2/);
+  assert.match(make("z"), /^capacity: the namespace a has reached its limit of 2 jobs/);
   assert.deepEqual(machine.restarted().image(), machine.image());
   cluster.ask(0, { kind: "cancel", jobId: "x", running: "leave" });
   const writer = new BulkWriter();

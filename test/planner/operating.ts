@@ -14,6 +14,7 @@ import { planChange, type Plannable } from "../../src/planner/changes.ts";
 import { ScheduleBook } from "../../src/planner/schedulebook.ts";
 import type { DiskPace } from "../../src/cluster/upkeep/reclaimer.ts";
 import { Machine } from "../jobs/machine.ts";
+import { wording } from "../../src/jobs/refusals.ts";
 
 export type OperateChange = Extract<Change, { kind: "operate" }>;
 
@@ -46,7 +47,7 @@ export class Cluster {
     const { settle, command } = planChange(state, new ScheduleBook(state), change, undefined, this.machine.clockMs);
     const commands: Command[] = settle === undefined ? [command] : [{ kind: "plan", items: settle }, command];
     const reply = this.machine.entry(commands).at(-1);
-    assert.equal(reply?.kind, "done", JSON.stringify(reply));
+    assert.equal(reply?.kind, "done", reply?.kind === "refused" ? `${reply.code}: ${wording(reply)}` : JSON.stringify(reply));
     return Number(reply?.kind === "done" ? reply.jobId : 0);
   }
 

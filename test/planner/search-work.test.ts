@@ -75,7 +75,7 @@ await test("no schedule makes a plan or a change long, however far behind its jo
     const added = ids.map((jobId) =>
       bounded(`adding, ${what}`, () => bench.ask({ kind: "create", jobId, spec: spec(schedule, policies) })),
     );
-    if (added[0].includes("no due time is left")) continue;
+    if (added[0].includes("no runs are left")) continue;
     for (let skips = random(2) * 32; skips > 0; skips--) bounded(`skipping, ${what}`, () => bench.skip("a", skips * 1_440));
     bench.leader.pass(pick(random, [1, 3, 60, 1_200]) * DAY_MS);
     if (random(2) === 0) bench.leader.servedSinceMs = bench.machine.clockMs;

@@ -179,7 +179,7 @@ test("H30h: sleepers leave the live table to other runs, and wake even if it is 
   // This worker sends a step without first asking whether there is room. The work has already been done, so the step is stored anyway, and
   // the run keeps occupying an ordinary row of the live table.
   assert.equal(play.store(play.trigger(), "charge"), "stored");
-  assert.match(play.ask({ kind: "trigger", jobId: "j" }), /live executions are in use/);
+  assert.match(play.ask({ kind: "trigger", jobId: "j" }), /unfinished runs was reached/);
   assert.equal(play.after(HOUR), "running running running running queued running");
 });
 

@@ -9,6 +9,7 @@ import { limits } from "../../src/limits.ts";
 import { httpExecutor } from "../../src/worker/http.ts";
 import { Circuits, NoAnswerError } from "../../src/worker/http/circuit-breaker.ts";
 import { TestSystem, contextOf, runnerWith, startBatch } from "./fixtures.ts";
+import { causeOfText } from "../../src/migrations/old-errors.ts";
 
 const { circuitFailures, circuitForgetMs, circuitRestMaxMs, circuitRestMinMs } = limits;
 const A = "http://a.example";
@@ -84,7 +85,8 @@ test("an http job is handed back unsent, with a reason and a delay, until its ta
   }
   const until = new Date(system.wallMs() + circuitRestMinMs).toISOString();
   const error = `127.0.0.1:${port}: not attempted because 10 connections in a row failed; requests are on hold until ${until}`;
-  assert.deepEqual(await run(), { ok: false, error, waitMs: 1.25 * circuitRestMinMs, isGivenBack: true });
+  assert.deepEqual(await run(), { ok: false, error, waitMs: 1.25 * circuitRestMinMs, isGivenBack: true, cause: "held_back" });
+  assert.equal(causeOfText(error), "held_back", "a member of 0.8.0 finds the cause in the text");
   assert.equal(executor.restingCount?.(), 1);
   const second = http.createServer((_request, response) => void response.writeHead(++requests === 1 ? 500 : 200).end());
   await listen(second, port);

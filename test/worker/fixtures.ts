@@ -16,7 +16,8 @@ import { Vault } from "../../src/worker/secrets/vault.ts";
 import { processTable } from "../../src/worker/shell/processes.ts";
 import { DetailsWriter } from "../../src/worker/startdetails.ts";
 import { at, spec } from "../jobs/machine.ts";
-import { resultOutcome } from "../../src/jobs/items.ts";
+import { resultOutcome, withCause } from "../../src/jobs/items.ts";
+import { resultCauses } from "../../src/base/notstarted.ts";
 
 type Waiting = { readonly atMs: number; readonly order: number; readonly run: () => void };
 
@@ -140,7 +141,7 @@ export function rowsOf(batch: ResultBatch): Row[] {
   return Array.from({ length: batch.count }, (_, i) => ({
     sequence: batch.sequences[i] as number,
     token: batch.tokens[i] as number,
-    outcome: (Object.entries(resultOutcome).find(([, code]) => code === batch.outcomes[i])?.[0] ?? "").replace("notStarted", "not_started"),
+    outcome: outcomeName(batch.outcomes[i] as number),
     startAtMs: batch.startAtMs[i] as number,
     endAtMs: batch.endAtMs[i] as number,
     error: batch.texts?.[i],
@@ -231,4 +232,11 @@ export function isAlive(pid: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** Leaves out the cause. */
+function outcomeName(caused: number): string {
+  const causes = [undefined, ...resultCauses];
+  const [name = ""] = Object.entries(resultOutcome).find(([, code]) => causes.some((cause) => withCause(code, cause) === caused)) ?? [];
+  return name.replace("notStarted", "not_started");
 }

@@ -11,6 +11,7 @@ import { handlerExecutor } from "../../src/worker/plugin.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { GiveUp, Retry } from "../../src/handler/errors.ts";
 import { TestSystem, contextOf } from "./fixtures.ts";
+import { causeOfText } from "../../src/migrations/old-errors.ts";
 
 async function throwing(value: unknown) {
   const { context, text } = contextOf(null);
@@ -73,7 +74,8 @@ test("a worker hands back a request that it may not send, but not for ever", asy
   const first = await run(1);
   assert.ok(!first.ok && first.isGivenBack);
   assert.match(first.error, /^on the worker w1: HTTP jobs may not reach 127\.0\.0\.1: .* httpAllowAddresses/);
-  assert.deepEqual(await run(limits.unfitGivenBackMax + 1), { ok: false, error: first.error });
+  assert.deepEqual(await run(limits.unfitGivenBackMax + 1), { ok: false, error: first.error, cause: "forbidden" });
+  assert.deepEqual([first.cause, causeOfText(first.error)], ["forbidden", "forbidden"], "a member of 0.8.0 finds the cause in the text");
 });
 
 test("Retry reads a fractional Retry-After header, and ignores an unreadable one", () => {

@@ -13,6 +13,7 @@ import { httpExecutor } from "../../src/worker/http.ts";
 import { singleConnection } from "../../src/worker/http/connections.ts";
 import { handingBack } from "../../src/worker/remote/hand-back.ts";
 import { TestSystem, contextOf, settled } from "./fixtures.ts";
+import { causeOfText } from "../../src/migrations/old-errors.ts";
 
 const system = new TestSystem();
 const executor = httpExecutor({ system, allowAddresses: ["127.0.0.0/8"] });
@@ -66,6 +67,15 @@ test("a request carries the execution's id, token, attempt, job, time and trace"
   ]) assert.ok(lines.includes(line), `${line} in ${head}`);
   assert.match(head, /\r\ntraceparent: 00-[0-9a-f]{32}-[0-9a-f]{16}-01(\r\n|$)/);
   assert.equal(Buffer.from(body ?? "", "latin1").toString(), '{"k":"ü"}');
+});
+
+test("a 502 or 503 says that the target is unavailable, also to a member of 0.8.0, which reads the text", async () => {
+  for (const [status, cause] of [[502, "unavailable"], [503, "unavailable"], [504, undefined]] as const) {
+    const { url } = await rawServer(`HTTP/1.1 ${status} X\r\ncontent-length: 0\r\n\r\n`);
+    const outcome = await executor.run(contextOf({ url }).context);
+    assert.ok(!outcome.ok);
+    assert.deepEqual([outcome.cause, causeOfText(outcome.error)], [cause, cause]);
+  }
 });
 
 test("Retry-After is heeded with any status that fails the attempt", async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { specBytes } from "../../src/definition/stored.ts";
-import { resultOutcome } from "../../src/jobs/items.ts";
+import { resultOutcome, withCause } from "../../src/jobs/items.ts";
 import { maxStateVersion } from "../../src/jobs/versions.ts";
 import { siftForOlder, type SiftedStarts, type WorkerFeature } from "../../src/worker/remote/older-workers.ts";
 import { detailsOf, DetailsWriter } from "../../src/worker/startdetails.ts";
@@ -26,7 +26,8 @@ test("an older worker gets only the starts that it understands, and the others a
     [0, 1].map((at) => detailsOf(starts.details, at, 1)?.jobId),
     ["old-1", "old-2"],
   );
-  assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), resultOutcome.notStarted]);
+  const heldBack = withCause(resultOutcome.notStarted, "held_back");
+  assert.deepEqual([givenBack?.tokens, givenBack?.outcomes[0]], [Float64Array.of(11, 13), heldBack]);
   assert.match(givenBack?.texts?.[0] ?? "", /w1 runs an older version of Pawl that doesn't support novelty/);
 });
 

@@ -67,7 +67,7 @@ test("a plugin's validation refuses at submission and again at the start", async
   executor.validate({ to: "x" });
   assert.throws(() => executor.validate({}), { code: "unprocessable", field: "payload", message: "payload: rejected by mail: needs to" });
   const error = "can't read the payload: rejected by mail: needs to";
-  assert.deepEqual(await executor.run(contextOf({}).context), { ok: false, error, waitMs: 15_000, isGivenBack: true });
+  assert.deepEqual(await executor.run(contextOf({}).context), { ok: false, error, waitMs: 15_000, isGivenBack: true, cause: "unreadable" });
   assert.deepEqual([await executor.run(contextOf({ to: "x" }).context), runs], [{ ok: true }, 1]);
 });
 
