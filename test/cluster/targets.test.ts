@@ -28,7 +28,8 @@ const hangs: Receiver = ({ signal }) => new Promise((resolve) => signal.addEvent
 
 function responds(status: number): Receiver {
   const isUnavailable = status === 502 || status === 503;
-  return () => ({ ok: false, error: `HTTP ${status}`, ...(isUnavailable && { cause: "unavailable" }) });
+  // These aren't the executor's words, so only the cause can make a run wait.
+  return () => ({ ok: false, error: `status ${status}`, ...(isUnavailable && { cause: "unavailable" }) });
 }
 
 /** One node. A job's id is the host that it first calls, a dot and a number. Hosts that begin with "hung" never respond. */

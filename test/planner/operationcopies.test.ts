@@ -118,3 +118,18 @@ test("a deletion counts the dependents that it deletes, and its dry run reports 
   });
   await fc.assert(property, { numRuns: 100 });
 });
+
+test("an operation stores a refusal as 0.8.0's sentence under a hold, and by name afterward", () => {
+  const message = "it is a copy of j; delete j instead, or pause this copy";
+  const forms = [
+    [8, { jobId: "j@a", code: "unprocessable", message }],
+    [9, { jobId: "j@a", code: "unprocessable", name: "is_copy", values: { parentId: "j" } }],
+  ] as const;
+  for (const [version, stored] of forms) {
+    const play = new Play(["a"], undefined, version);
+    play.add("j", everywhere(hourly));
+    const { refusals } = operate(play, play.commands({ kind: "operate", action: "cancel", select: { search: "@a" } }));
+    assert.equal(JSON.stringify(refusals), JSON.stringify([stored]));
+    assert.deepEqual(operationViews(play.machine.state, undefined)[0]?.refusals, [{ jobId: "j@a", code: "unprocessable", message }]);
+  }
+});

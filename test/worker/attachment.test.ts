@@ -154,3 +154,19 @@ test("a worker refuses a member from before 0.8.0", () => {
   worker.receive({ kind: "welcome", clusterId: "c", servers: [] });
   assert.deepEqual([worker.end.isAttached, worker.refused], [false, 1]);
 });
+
+test("results have causes only once this connection's member has said that it takes them", () => {
+  const worker = new Attached();
+  const sendsCauses = (token: number): boolean => {
+    worker.result(token);
+    const frame = worker.sent.at(-1);
+    return frame?.kind === "results" && frame.takesCauses === true;
+  };
+  worker.connect();
+  worker.start(1, 2, 3);
+  const toOlder = sendsCauses(1);
+  worker.receive({ kind: "welcome", clusterId: "c", servers: [], takesTargets: true, takesCauses: true });
+  const toNewer = sendsCauses(2);
+  worker.end.connected();
+  assert.deepEqual([toOlder, toNewer, sendsCauses(3)], [false, true, false]);
+});
