@@ -76,6 +76,16 @@ export class PawlError extends Error {
   }
 }
 
+/** This node's settings don't allow a job, and another node's may. */
+export class SettingRefusal extends PawlError {
+  readonly setting: "mounts" | "pod_template";
+
+  constructor(setting: SettingRefusal["setting"], message: string, field?: string) {
+    super("unprocessable", field === undefined ? message : `${field}: ${message}`, { field });
+    this.setting = setting;
+  }
+}
+
 export function noSuchJob(jobId: string): PawlError {
   return new PawlError("not_found", `there is no job ${jobId}`, { field: "job_id", reason: "no_such_job" });
 }

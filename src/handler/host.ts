@@ -64,6 +64,8 @@ export type RunOutcome =
       readonly isLost?: true;
       /** An HTTP job's request was never sent. */
       readonly isUnsent?: true;
+      /** That was because this node doesn't trust the target's CA. */
+      readonly isUntrustedTarget?: true;
       readonly cause?: ResultCause;
       readonly deadline?: Deadline;
       /** The command had exited before its attempt was aborted, so this outcome stands. */

@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { LineCounter, parseDocument } from "yaml";
 import { nearest } from "../base/didyoumean.ts";
-import { PawlError, messageOf } from "../base/errors.ts";
+import { PawlError, SettingRefusal, messageOf } from "../base/errors.ts";
 import { isObject } from "../base/values.ts";
 import { NAMESPACE } from "../definition/fields.ts";
 import { DEFAULT_TEMPLATE, TEMPLATE_NAME, TEMPLATE_NAME_MAX_CHARS } from "../definition/pod-templates.ts";
@@ -89,7 +89,7 @@ export function templateFor(templates: PodTemplates, name: string | undefined, n
   const template = templates.get(wanted);
   if (template?.namespaces.some((each) => each === "*" || each === own)) return template;
   const why = template === undefined ? "doesn't exist on this worker" : `doesn't allow jobs in the namespace ${own}`;
-  throw new PawlError("unprocessable", `payload.template: the pod template ${wanted} ${why}`, { field: "payload.template" });
+  throw new SettingRefusal("pod_template", `the pod template ${wanted} ${why}`, "payload.template");
 }
 
 function valueOf(text: string, file: string): unknown {

@@ -1,10 +1,11 @@
 // The limits for steps and signals before state version 8, which depended on a job's `large_values` (H47). Replaying an old log stores
 // these texts, and the dead letters of that time still have them.
 
-import { isStepTooLarge, STEP_NOT_STORED } from "../definition/large-values.ts";
+import { STEP_NOT_STORED } from "../definition/large-values.ts";
 import { STEP_SIZES, type SizeLimit, type StepSizes } from "../definition/steps.ts";
 import { stepLimits } from "../limits/steps.ts";
 import { valueLimits } from "../limits/values.ts";
+import { textMeans } from "./old-errors.ts";
 
 /**
  * Which limits a run has. From state version 8 there is "one" set, which earlier versions give only to "large" runs. Those "before" state
@@ -46,7 +47,11 @@ const HAS_LARGE_VALUES = ", which this job has";
 
 /** Whether a step that was too large would have fitted if its job had `large_values`. */
 export function needsLargeValues(error: string): boolean {
-  if (!isStepTooLarge(error) || error.includes(HAS_LARGE_VALUES) || error.includes(`beyond ${valueLimits.largeValuesMaxBytes}`))
+  if (
+    !textMeans("step_too_large", error) ||
+    error.includes(HAS_LARGE_VALUES) ||
+    error.includes(`beyond ${valueLimits.largeValuesMaxBytes}`)
+  )
     return false;
   return Number(/" returned (\d+) bytes, but/.exec(error)?.[1] ?? 0) <= valueLimits.largeValueMaxBytes;
 }

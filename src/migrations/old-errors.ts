@@ -15,6 +15,10 @@ const patterns = {
   unsent: /^request not sent: /,
   /** A newer run took this one's place. */
   replaced: /^replaced/,
+  /** Of a skipped run: somebody asked for that. */
+  skipped_by_hand: /^by /,
+  /** A step's value couldn't be stored. A resume would do that step's work again, and fail in the same way. */
+  step_too_large: /step ".*" (?:returned \d+ bytes, but the limit is|takes the run's values beyond) \d/,
 } as const;
 
 export function textMeans(meaning: keyof typeof patterns, text: string | undefined): boolean {

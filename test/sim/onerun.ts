@@ -7,7 +7,6 @@
 import type { ClassSpec, JobSpec, WhenSpec } from "../../src/definition/spec.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { endings, type HistoryRow } from "../../src/jobs/history.ts";
-import { isSkipNote } from "../../src/jobs/schedules/one-run.ts";
 import type { State } from "../../src/jobs/state.ts";
 import type { StoredEvent } from "../../src/jobs/tables/eventlog.ts";
 import type { Change } from "../../src/jobs/views.ts";
@@ -16,6 +15,7 @@ import { pick } from "./chaingraph.ts";
 import type { SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import type { World } from "./world.ts";
+import { textMeans } from "../../src/migrations/old-errors.ts";
 
 const FIXED = "one-fixed";
 const AFTER_END = "one-after-end";
@@ -103,7 +103,7 @@ export class OneRun {
    */
   private checkRecord({ scheduledAtMs: fromMs, rangeToMs: toMs, ending, note }: HistoryRow): void {
     const isRequested = this.standing.some((atMs) => atMs >= fromMs && atMs <= toMs);
-    const isSkip = ending === SKIPPED && isSkipNote(note) && fromMs === toMs;
+    const isSkip = ending === SKIPPED && textMeans("skipped_by_hand", note) && fromMs === toMs;
     demand(isRequested === isSkip, "I25", `${FIXED} has "${note}" for ${fromMs} to ${toMs}, and skips for ${this.standing.join(", ")}`);
     if (isSkip) this.skipped++;
   }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PawlError } from "../../src/base/errors.ts";
+import { PawlError, SettingRefusal } from "../../src/base/errors.ts";
 import { type PodTakeover } from "../../src/jobs/pods/types.ts";
 import { limits } from "../../src/limits.ts";
 import { failedWith, type PodHost, type RunContext } from "../../src/worker/executor.ts";
@@ -97,7 +97,8 @@ test("an adopter is told of a deadline that has passed", () => {
 
 test("a run that a template refuses is handed back only if it has somewhere else to go", async () => {
   const error = "payload.template: the pod template default doesn't allow jobs in the namespace b";
-  const refusing = { type: "container", validate: () => undefined, run: () => Promise.reject(new PawlError("unprocessable", error)) };
+  const throwing = (thrown: Error) => ({ type: "container", validate: () => undefined, run: () => Promise.reject(thrown) });
+  const refusing = throwing(new SettingRefusal("pod_template", error));
   for (const [details, attempt, expected] of [
     [{}, 1, undefined],
     [{ alternative: "possible" }, 1, true],
@@ -108,6 +109,8 @@ test("a run that a template refuses is handed back only if it has somewhere else
     const outcome = await handingBack(refusing, "w", system).run({ ...start(details), attempt });
     assert.ok(!outcome.ok && outcome.error.endsWith(error));
     assert.equal(outcome.isGivenBack, expected);
+    const alike = await handingBack(throwing(new PawlError("unprocessable", error)), "w", system).run({ ...start(details), attempt });
+    assert.deepEqual(alike, { ok: false, error }, "its words alone decide nothing");
   }
 });
 

@@ -13,7 +13,7 @@ import { limits } from "../../limits.ts";
 import { asWait, queueOf, runNow, SEE_NODES, stepFor } from "./blockers.ts";
 import type { Cause, Facts } from "./facts.ts";
 import { eventOf, lengthText } from "./moment.ts";
-import { isSkipNote, skipNote } from "../../jobs/schedules/one-run.ts";
+import { skipNote } from "../../jobs/schedules/one-run.ts";
 import { NODE_GONE } from "../../jobs/every-node/rules.ts";
 import { leftoverAdvice } from "../../jobs/views/leftovers.ts";
 import type { WaitingView, WaitView } from "../../jobs/views/attemptviews.ts";
@@ -207,7 +207,7 @@ function missedOrSkipped({ job, beside, clock }: Facts, run: ExecutionView): Exp
     const text = `It started, but ${end}. It runs at most once, so it wasn't retried.`;
     return { code: "unknown", text, next: `\`pawl execution get ${executionId}\` shows where it ran` };
   }
-  if (isSkipNote(reason)) return explainSkipped(id, reason);
+  if (textMeans("skipped_by_hand", reason)) return explainSkipped(id, reason);
   if (reason === "overlap" && beside !== undefined && !hadStarted(beside, run.scheduledAtMs)) {
     const { waitingFor: wait, startAtMs, endAtMs } = beside;
     const unstarted = endAtMs === undefined ? "is still waiting" : "never started";

@@ -20,7 +20,7 @@ import { presentOwner } from "./owners.ts";
 import type { Slices } from "./slices.ts";
 import type { HistoryReader } from "./stores.ts";
 import { afterEndOf } from "../../definition/afterend.ts";
-import { isSkipNote } from "../../jobs/schedules/one-run.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 const COMPLETED = endings.indexOf("completed");
 const SKIPPED = endings.indexOf("skipped");
@@ -104,7 +104,7 @@ async function coveredTimes(
     if (record.endAtMs < fromMs) return true;
     if (record.ending === COMPLETED) ran.add(record.scheduledAtMs);
     else unrun.push([record.scheduledAtMs, record.rangeToMs || record.scheduledAtMs]);
-    if (record.ending === SKIPPED && isSkipNote(record.note)) ran.add(record.scheduledAtMs);
+    if (record.ending === SKIPPED && textMeans("skipped_by_hand", record.note)) ran.add(record.scheduledAtMs);
     [ordinal, nextEndMs] = [record.previous, record.endAtMs];
     return false;
   });

@@ -34,12 +34,12 @@ import { errorPattern, FailureGroups, keptFailures, normalizeError, type PlaceLe
 import type { KeptCounts } from "./stats/job-types.ts";
 import { letterText } from "../../jobs/views/searchtext.ts";
 import { hookedJobId } from "../../base/abilities.ts";
-import { isStepTooLarge } from "../../definition/large-values.ts";
 import { effectsOfRun, hasOnCancel, onFailureOf } from "../../jobs/families/cancel-effects.ts";
 import { heldIn } from "../../jobs/families/holds.ts";
 import { familyOf } from "../../jobs/families/relatives.ts";
 import { NAMED_MAX } from "../../jobs/families/resumes.ts";
 import { worded, wording } from "../../jobs/refusals.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 const PREFIX = coldKeys.deadLetters;
 
@@ -253,7 +253,8 @@ export class FollowUps {
       ...(steps !== undefined && steps.count > 0 && { steps: steps.count }),
       ...(steps?.failed !== undefined && { failedStep: steps.failed }),
       ...(steps?.isWorkflow && { isWorkflow: true }),
-      ...((steps?.isWorkflow ?? onFailure ?? row.parent ?? hookedJobId(jobId) ?? isStepTooLarge(row.error)) && this.advice(jobId, row)),
+      ...((steps?.isWorkflow ?? onFailure ?? row.parent ?? hookedJobId(jobId) ?? textMeans("step_too_large", row.error)) &&
+        this.advice(jobId, row)),
       ...(isPayloadChanged(spec, row) && { isPayloadChanged: true }),
       jobId,
       executionId: sequence === 0 ? "" : executionId(this.state.idSpace, sequence),

@@ -21,9 +21,10 @@ import { isFailedStep, waitsOf } from "../workflows/rules.ts";
 import { ancestorsFrom, familyOf, findChild, type Ancestor } from "./relatives.ts";
 import { isAbandoned, isCancelledCall, isWork, mustStartOver, NAMED_MAX, retriedOnResume, startOverAdvice } from "./resumes.ts";
 import { callsStoppedBy } from "./stops.ts";
-import { isStepTooLarge, STEP_NOT_STORED } from "../../definition/large-values.ts";
+import { STEP_NOT_STORED } from "../../definition/large-values.ts";
 import { CHILD_NEEDS_ROOM, needsLargeValues, STEP_NEEDS_ROOM, STEP_TOO_LARGE } from "../../migrations/large-values.ts";
 import { clause, wording, type Phrase } from "../refusals.ts";
+import { textMeans } from "../../migrations/old-errors.ts";
 
 export type RedriveJudgment = {
   /** Why the work may have been undone. */
@@ -250,12 +251,14 @@ export function redriveWarning(
 /** A parent fails with its child's error, but can't give the child room. */
 function isChildTooLarge(state: State, { steps, sequence }: DeadLetterRow): boolean {
   const stored = steps?.isWorkflow === true ? failedRun(state, sequence).stored : [];
-  return stored.some((step) => step.kind === "call" && isFailedStep(step) && isStepTooLarge(step.value.replaceAll('\\"', '"')));
+  return stored.some(
+    (step) => step.kind === "call" && isFailedStep(step) && textMeans("step_too_large", step.value.replaceAll('\\"', '"')),
+  );
 }
 
 function sizeWarning(state: State, letter: DeadLetterRow, { hasLargeValues }: RedriveChoice): string | undefined {
   const { error } = letter;
-  if (!isStepTooLarge(error)) return undefined;
+  if (!textMeans("step_too_large", error)) return undefined;
   if (!supports(state, "lateLargeValues")) return STEP_TOO_LARGE;
   if (!needsLargeValues(error)) return STEP_NOT_STORED;
   if (supports(state, "oneSizeLimit")) return undefined;

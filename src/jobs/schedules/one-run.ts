@@ -39,14 +39,7 @@ export type SkipView = {
 /** Extra fields for a job whose upcoming runs are being skipped. `nextRunAtMs` is when it will next actually run, if known. */
 export type Skipping = { readonly skips: readonly SkipView[]; readonly nextRunAtMs: number | undefined };
 
-const NOTE_PREFIX = "by ";
-
-/** The reason to record for a manually skipped run. It starts with NOTE_PREFIX, which no built-in reason does. */
+/** The reason to record for a manually skipped run. No built-in reason starts with its first word. */
 export function skipNote({ by, reason }: Pick<SkipView, "by" | "reason">): string {
-  return `${NOTE_PREFIX}${by}${reason === "" ? "" : `: ${reason}`}`;
-}
-
-/** Whether a history record's note describes a manual skip. Only meaningful for records with the status "skipped". */
-export function isSkipNote(note: string): boolean {
-  return note.startsWith(NOTE_PREFIX);
+  return `by ${by}${reason === "" ? "" : `: ${reason}`}`;
 }

@@ -12,6 +12,7 @@ import { revealed, uncheckedSecret, type SecretOf } from "../secrets/references.
 import { parseEnvironment, parseArgument } from "../shell/command.ts";
 import type { Environment } from "../shell/environment.ts";
 import { firstPlaceholder } from "../alerts/templates.ts";
+import { SettingRefusal } from "../../base/errors.ts";
 
 export type Mount = { readonly source: string; readonly target: string; readonly isReadOnly: boolean };
 export type RegistryLogin = { readonly user: string; readonly password: string };
@@ -153,7 +154,8 @@ export function resolveMounts(mounts: readonly Mount[], folders: readonly string
     if (!isAbsolute(mount.source)) {
       const listed = LISTED_VOLUME + mount.source;
       if (folders.includes(listed)) return mount;
-      throw unprocessable(field, `the volume ${mount.source} isn't one that container.mounts allows on this node; add ${listed} there`);
+      const why = `the volume ${mount.source} isn't one that container.mounts allows on this node; add ${listed} there`;
+      throw new SettingRefusal("mounts", why, field);
     }
     const source = realPathOf(mount.source);
     if (source !== undefined && allowed.some((folder) => isWithin(source, folder))) return { ...mount, source };
@@ -162,7 +164,7 @@ export function resolveMounts(mounts: readonly Mount[], folders: readonly string
     if (source === undefined && folders.some((folder) => isWithin(name, normalize(folder)))) {
       throw unprocessable(field, `${mount.source} doesn't exist on this node`);
     }
-    throw unprocessable(field, `${mount.source} is outside the directories that container.mounts allows on this node`);
+    throw new SettingRefusal("mounts", `${mount.source} is outside the directories that container.mounts allows on this node`, field);
   });
 }
 

@@ -17,6 +17,7 @@ import type { Holder, MemoryBudget } from "../../base/memory-budget.ts";
 import { orElse } from "../../base/values.ts";
 import { limits } from "../../limits.ts";
 import { jsonOrText, RESULT_SOURCE_MAX_BYTES, resultOmitted, succeededWith, type ResultContext } from "../../handler/values.ts";
+import { isUnknownAuthority } from "../../base/outgoing-http.ts";
 
 export type Sending = {
   readonly request: HttpRequest;
@@ -113,7 +114,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     // A run that can't wait has simply timed out.
     if (cause === undefined && watch === undefined) return failedWith(error);
     watch?.missed(cause !== undefined);
-    return { ok: false, error, isUnsent: true };
+    return { ok: false, error, isUnsent: true, ...(cause && isUnknownAuthority(cause) && { isUntrustedTarget: true }) };
   }
 
   private end(outcome: RunOutcome, isComplete: boolean): void {

@@ -14,7 +14,7 @@ import type { KubernetesApi } from "./api.ts";
 import { marks } from "./pod.ts";
 import { templateFor, VOLUME_PREFIX, type PodTemplate, type PodTemplates, type TemplateContainer } from "../../kubernetes/templates.ts";
 import { posix } from "node:path";
-import { PawlError } from "../../base/errors.ts";
+import { SettingRefusal } from "../../base/errors.ts";
 import { registryOf } from "../container/pull.ts";
 import { environmentOf } from "../shell/environment.ts";
 import { upstreamJson } from "../upstream.ts";
@@ -145,7 +145,7 @@ export function planPod(template: PodTemplate, job: ContainerSpec, context: RunC
     terminationMessagePath: resultPath(main),
     terminationMessagePolicy: "File",
   };
-  if (problems.length > 0) throw new PawlError("unprocessable", problems.join("; "));
+  if (problems.length > 0) throw new SettingRefusal("pod_template", problems.join("; "));
   const pod = {
     apiVersion: "v1",
     kind: "Pod",

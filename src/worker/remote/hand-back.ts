@@ -2,33 +2,38 @@
 // up an attempt. Because every node might forbid the run, the number of hand-backs is limited. At the limit, attempts fail with an error
 // that says which worker option to change.
 
-import { PawlError } from "../../base/errors.ts";
+import { PawlError, SettingRefusal } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import type { System } from "../../system.ts";
 import { failedWith, type Executor, type RunContext, type RunOutcome } from "../executor.ts";
 
-/** Rewrites errors to name the worker's setting instead of the member's. The patterns are anchored so that a target can't fake a match. */
-const REMEDIES: readonly (readonly [onMember: RegExp, onWorker: string])[] = [
-  [
-    /^((?:HTTP jobs may not reach \S+|\S+ has an address that HTTP jobs may not reach): [\w, ]+) http\.allow_addresses/,
-    "$1 httpAllowAddresses (--http-allow-addresses)",
-  ],
-  [/^(\S+ the target's certificate is signed by a CA that .* and set) http\.ca_file/, "$1 NODE_EXTRA_CA_CERTS"],
-  [/^(payload\.mounts\.\d+\.source: .* that) container\.mounts/, "$1 container.mounts (--container-mounts)"],
-];
+type Failure = Extract<RunOutcome, { ok: false }>;
 
-const TEMPLATE_REFUSAL = /^[\w.-]+: the pod template /;
+/** What a member's setting is called on a worker. */
+const WORKER_SETTINGS = {
+  "http.allow_addresses": "httpAllowAddresses (--http-allow-addresses)",
+  "http.ca_file": "NODE_EXTRA_CA_CERTS",
+  "container.mounts": "container.mounts (--container-mounts)",
+} as const;
 
 export function handingBack(executor: Executor, worker: string, system: Pick<System, "random">): Executor {
+  const lacking = (setting: keyof typeof WORKER_SETTINGS, { error, cause }: Omit<Failure, "ok">, context: RunContext): RunOutcome => {
+    const text = `on the worker ${worker}: ${error.replace(` ${setting}`, ` ${WORKER_SETTINGS[setting]}`)}`;
+    return { ...handedBackOrFailed(text, context, system), ...(cause && { cause }) };
+  };
   return {
     ...executor,
     async run(context) {
-      const outcome = await outcomeOf(executor, context);
-      if (!outcome.ok && TEMPLATE_REFUSAL.test(outcome.error)) return refusedByTemplate(outcome.error, context, system);
-      const remedy = outcome.ok ? undefined : REMEDIES.find(([onMember]) => onMember.test(outcome.error));
-      if (outcome.ok || remedy === undefined) return outcome;
-      const error = `on the worker ${worker}: ${outcome.error.replace(...remedy)}`;
-      return { ...handedBackOrFailed(error, context, system), ...(outcome.cause && { cause: outcome.cause }) };
+      try {
+        const outcome = await executor.run(context);
+        if (!outcome.ok && outcome.cause === "forbidden") return lacking("http.allow_addresses", outcome, context);
+        return !outcome.ok && outcome.isUntrustedTarget === true ? lacking("http.ca_file", outcome, context) : outcome;
+      } catch (error) {
+        if (!(error instanceof PawlError)) throw error;
+        if (!(error instanceof SettingRefusal)) return failedWith(error.message);
+        if (error.setting === "pod_template") return refusedByTemplate(error.message, context, system);
+        return lacking("container.mounts", { error: error.message }, context);
+      }
     },
   };
 }
@@ -52,13 +57,4 @@ function handedBackOrFailed(error: string, context: RunContext, system: Pick<Sys
 /** Adds jitter: nodes are picked round-robin, so runs that return in lockstep could hit the same worker every time. */
 function handedBack(error: string, waitMs: number, system: Pick<System, "random">): RunOutcome {
   return { ok: false, error, isGivenBack: true, waitMs: Math.ceil(waitMs * (1 + system.random())) };
-}
-
-async function outcomeOf(executor: Executor, context: RunContext): Promise<RunOutcome> {
-  try {
-    return await executor.run(context);
-  } catch (error) {
-    if (error instanceof PawlError) return failedWith(error.message);
-    throw error;
-  }
 }
