@@ -28,6 +28,7 @@ export const bounds: readonly Bound[] = [
   bound("kinds of waiting runs that are counted one by one, such as those of different queues", "countedLinesMax", {
     text: "totals and listed queues stay exact, and the reasons in health and statistics are estimated",
   }),
+  bound("queues that have metrics of their own", "queuesToldMax", { text: "the others count only in totals, such as `pawl_waiting`" }),
   bound("queues that a namespace has limited, and as many that it has paused", "ownQueuesMax", "capacity"),
   bound("job types that members and other workers offer", "jobTypesMax", { text: "unused ones are forgotten; then new ones are unknown" }),
   bound("dependencies between jobs", "dependenciesMax", "capacity"),
