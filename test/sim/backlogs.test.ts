@@ -19,7 +19,7 @@ const QUEUES = ["plain", "ranked", "fair"];
 
 /** Plays each seed with some crowds, then removes their obstacles one by one, and expects every job to run. */
 function amongCrowds(crowdsOf: (seed: number) => readonly string[], play: (world: CrowdedLeader) => void, count = SEEDS): void {
-  for (const seed of seeds(count, { failed: [14_251_826] })) {
+  for (const seed of seeds(count, { failed: [14_251_826, 15_391_476] })) {
     const names = crowdsOf(seed);
     try {
       const world = new CrowdedLeader(seed);
@@ -162,6 +162,8 @@ test("H17e: retries, triggers, wakes, redrives and children take turns with a ba
       return { name, readies: Array.from({ length: pick(world.random, [1, 20]) }, () => prepare(world, policy)) };
     });
     world.pass(5_000);
+    // With the smallest budgets, that can be too short. A first attempt that is left over would be the oldest of the backlog.
+    world.until("the first attempts", () => prepared.every(({ name }) => !world.hasDue(name)));
     const starts = keepBusy(world, { backlog: policy }, 120, world.nowMs);
     world.pass(200);
     world.age(pick(world.random, [0, 15_000, HOUR / 2]));

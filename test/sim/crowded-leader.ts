@@ -120,6 +120,15 @@ export class CrowdedLeader {
     }
   }
 
+  /** Whether a job with this name is due, and has no run yet. */
+  hasDue(name: string): boolean {
+    const { pool } = this.state.jobs;
+    for (let job = pool.nextUsed(0); job !== 0; job = pool.nextUsed(job)) {
+      if (this.machine.wheel.isDue(job) && this.idOf(job).startsWith(`${name}.`)) return true;
+    }
+    return false;
+  }
+
   /** Lets time pass in which nobody plans. */
   age(ms: number): void {
     this.leader.pass(ms);
