@@ -20,6 +20,7 @@ import { sentStart, sentVerdict } from "../protocol/take-steps.ts";
 import { invalidOption } from "./script.ts";
 import { Stepper } from "./test-pawl.ts";
 import { chosenSettings } from "../definition/chosen-settings.ts";
+import { causeOfText } from "../migrations/old-errors.ts";
 
 type RemoteStart = { readonly now: string; readonly types: readonly string[]; readonly tags: readonly string[]; readonly seed: number };
 type SentStep = Parameters<typeof stepFrom>[0];
@@ -126,7 +127,10 @@ function remoteOutcome(ended: SentResult, context: RunContext): RunOutcome {
   const sent = resultFrom(ended, 0);
   const { error, isFinal, retryAfterMs, result, warning = sent.omission, snooze } = sent;
   if (snooze !== undefined) return { ok: false, error: snooze.reason ?? "snoozed", snooze };
-  if (sent.outcome === "declined") return { ok: false, error: error ?? "", waitMs: retryAfterMs ?? 0, isGivenBack: true };
+  if (sent.outcome === "declined") {
+    const cause = causeOfText(error ?? "");
+    return { ok: false, error: error ?? "", waitMs: retryAfterMs ?? 0, isGivenBack: true, ...(cause && { cause }) };
+  }
   if (error !== undefined) return isFinal === true ? { ok: false, error, isFinal } : failedWith(error, retryAfterMs);
   return { ok: true, ...(context.keepsResult === true && result !== undefined && { result }), ...(warning !== undefined && { warning }) };
 }
