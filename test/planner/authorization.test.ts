@@ -82,6 +82,13 @@ test("grants apply only in their namespace, and jobs in other namespaces are inv
   assert.equal(cluster.ask(ours, pause), "paused");
   const after = spec({ kind: "after", upstreams: [{ jobId: "x", on: "success" }] }, { overlap: "queue" }, { namespace: "b" });
   assert.match(cluster.ask(theirs, { kind: "create", jobId: "z", spec: after }), /^unprocessable: depends_on: there is no job x/);
+  const refusalFor = (jobId: string): string =>
+    cluster.ask(theirs, {
+      kind: "create",
+      jobId: "z",
+      spec: { ...after, schedule: { kind: "after", upstreams: [{ jobId, on: "success" }] } },
+    });
+  assert.equal(refusalFor("x"), refusalFor("absent").replace("absent", "x"), "a hidden job is refused like a missing one");
 });
 
 test("an application changes only its own settings of its own queues, which are logged as its work", () => {

@@ -197,7 +197,7 @@ class Authorizer {
       if (!this.specs.has(jobId)) this.specs.set(jobId, this.specOf(jobId));
       const spec = this.specs.get(jobId);
       if (spec === undefined || this.rights.may("jobs:read", spec.namespace)) continue;
-      throw new PawlError("unprocessable", `depends_on: there is no job ${jobId}; make it first`, { field: "depends_on" });
+      throw new RefusalError(refusal("no_such_upstream", { jobId }));
     }
   }
 
@@ -327,7 +327,7 @@ class Authorizer {
     const { namespace, schedule } = settingsOf(definitionOf(this.state, live.job[slot] as number));
     // Reporting progress doesn't require read access.
     const isVisible = this.rights.may(permission === "executions:report" ? permission : "executions:read", namespace);
-    if (!isVisible && !this.rights.may("executions:read", namespace)) throw new PawlError("not_found", "no such execution");
+    if (!isVisible && !this.rights.may("executions:read", namespace)) throw new RefusalError(refusal("no_such_execution"));
     this.need(permission, namespace);
     if (permission !== "executions:report") this.mayHear(schedule);
     return namespace;
