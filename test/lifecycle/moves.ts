@@ -367,7 +367,10 @@ export const moves = {
   },
   "ignore the timeout": {
     // A handler with steps gets longer, which the model doesn't describe.
-    when: (model) => model.runs.some((run) => run.phase === "running" && !run.hasSteps && run.untilMs === nextTimerMs(model)),
+    when(model) {
+      const timingOut = model.runs.filter((run) => run.phase === "running" && run.untilMs === nextTimerMs(model));
+      return timingOut.length > 0 && timingOut.every((run) => !run.hasSteps);
+    },
     apply: (model) => passTo(model, nextTimerMs(model), true),
   },
   expire: {
