@@ -6,10 +6,13 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { get } from "node:http";
+import http from "node:http";
+import https from "node:https";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
+import { makeCertificates } from "../src/net/certificates.ts";
 import { fileURLToPath } from "node:url";
 import { say } from "./figure.ts";
 import { freePorts } from "./ports.ts";
@@ -47,6 +50,8 @@ export type ClusterOptions = {
   /** Another built checkout, whose bin/pawl is run. */
   readonly build?: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** The API and the links use TLS. This process then trusts the cluster's authority, which is in `ca.pem` of its folder. */
+  readonly hasTls?: boolean;
   /** Pins all nodes to this processor. */
   readonly core?: number;
   /** Fills the data directory of a node before it starts. */
@@ -99,7 +104,9 @@ export class BenchCluster {
     const ids = Array.from({ length: options.nodes }, (_, at) => `bench-${at + 1}`);
     writeFileSync(join(folder, "cluster.toml"), settings(ids, ports, options.slots ?? 4096), { mode: 0o600 });
     writeFileSync(join(folder, "token"), TOKEN, { mode: 0o600 });
-    const places = ids.map((id, at) => ({ id, peer: `127.0.0.1:${ports[2 * at]}`, api: `http://127.0.0.1:${ports[2 * at + 1]}` }));
+    const scheme = options.hasTls === true ? "https" : "http";
+    const places = ids.map((id, at) => ({ id, peer: `127.0.0.1:${ports[2 * at]}`, api: `${scheme}://127.0.0.1:${ports[2 * at + 1]}` }));
+    if (options.hasTls === true) await certify(folder, ids);
     for (const place of places) await options.fills?.(join(folder, place.id), place);
     const started = places.map(({ id, api }) => startNode({ folder, program }, id, api, options.env ?? {}));
     try {
@@ -170,6 +177,17 @@ export class BenchCluster {
   }
 }
 
+async function certify(folder: string, ids: readonly string[]): Promise<void> {
+  const { ca, nodes } = await makeCertificates("bench", ids.map((id) => ({ id, hosts: ["127.0.0.1"] })), { days: 1, nowMs: Date.now() });
+  writeFileSync(join(folder, "ca.pem"), ca.cert);
+  setDefaultCACertificates([...getCACertificates(), ca.cert]);
+  for (const [id, { cert, key }] of Object.entries(nodes)) {
+    mkdirSync(join(folder, id, "tls"), { mode: 0o700, recursive: true });
+    const files = { "ca.pem": ca.cert, "node.pem": cert, "node-key.pem": key };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, id, "tls", name), text, { mode: 0o600 });
+  }
+}
+
 function settings(ids: readonly string[], ports: readonly number[], slots: number): string {
   const members = ids.map((id, at) => {
     return `[[cluster.members]]\nid = "${id}"\npeer = "127.0.0.1:${ports[2 * at]}"\napi = "127.0.0.1:${ports[2 * at + 1]}"\n`;
@@ -233,7 +251,7 @@ async function ready({ id, api, log, child, atMs }: Started, maxMs = READY_MAX_M
 /** Undefined without any answer. By the plainest client: what a node starts with is shared with this process. */
 function isOk(url: string): Promise<boolean | undefined> {
   return new Promise((resolve) => {
-    const asked = get(url, { agent: false }, (response) => {
+    const asked = (url.startsWith("https:") ? https : http).get(url, { agent: false }, (response) => {
       response.resume();
       resolve(response.statusCode === 200);
     });

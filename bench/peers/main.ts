@@ -8,7 +8,7 @@ import { availableParallelism, cpus, loadavg } from "node:os";
 import { join } from "node:path";
 import { orderRows } from "./application/order-rows.ts";
 import { ApplicationComparison, applicationRows, fullApplication, smokeApplication } from "./application/rows.ts";
-import { applicationPeer, pawlSides } from "./application/sides.ts";
+import { applicationPeer, pawlSides, variantSides } from "./application/sides.ts";
 import { Comparison, ownSides, sidesHere } from "./compare.ts";
 import { APPLICATION, COMPARISON, FLEET, POLLING_FLEET, RECORDS, loadNow, stolenSince, ticksNow, writeRecord } from "../record.ts";
 import { positive, refuse, taskArguments } from "../taskarguments.ts";
@@ -20,7 +20,8 @@ import { type Figure, fullSizes, smokeSizes, works } from "./works.ts";
 
 const { values, positionals } = taskArguments({
   install: { type: "boolean" }, json: { type: "boolean" }, smoke: { type: "boolean" }, record: { type: "boolean" },
-  only: { type: "string", multiple: true }, build: { type: "string" }, concurrency: { type: "string" }, rounds: { type: "string" },
+  only: { type: "string", multiple: true }, build: { type: "string", multiple: true }, concurrency: { type: "string" },
+  rounds: { type: "string" },
   seconds: { type: "string" }, "warm-up": { type: "string" }, "backlog-seconds": { type: "string" }, rate: { type: "string" },
 });
 const rows = Object.keys(applicationRows);
@@ -46,7 +47,7 @@ function msOf(option: "seconds" | "warm-up" | "backlog-seconds"): number | undef
   return values[option] === undefined ? undefined : 1_000 * positive(`--${option}`, values[option], false);
 }
 
-if (values.build !== undefined && !existsSync(join(values.build, "dist", "index.js"))) refuse(`--build: no built Pawl in ${values.build}`);
+for (const build of values.build ?? []) if (!existsSync(join(build, "dist", "index.js"))) refuse(`--build: no built Pawl in ${build}`);
 if (values.install) {
   const { status } = spawnSync("apt-get", APT, { stdio: ["ignore", "ignore", "inherit"] });
   if (status !== 0) say("apt-get could not install them: see above; as another user than root, run it by hand.");
@@ -56,7 +57,8 @@ if (values.install) {
 const { sides: here, missing } = sidesHere();
 const own = ownSides.map(({ facts }) => facts.name);
 const peerSides = peers.map((make) => applicationPeer(make()));
-const allSides = [...pawlSides(values.build, countOf("concurrency")), ...peerSides];
+const askedVariants = variantSides(values.build, countOf("concurrency")).filter(({ key }) => only.includes(key));
+const allSides = [...pawlSides(values.build, countOf("concurrency")), ...askedVariants, ...peerSides];
 const names = [...Object.keys(works), ...groups.keys(), ...rows, ...allSides.map(({ key }) => key), ...own];
 const unknown = only.find((each) => !names.includes(each));
 if (unknown !== undefined) {

@@ -9,6 +9,9 @@ import { PawlError } from "../base/errors.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 
+/** A stream's request has all of its body at hand. */
+export type ListBody = BodyStream | Buffer;
+
 export class BodyStream {
   private readonly source: Readable;
   private readonly system: System;
@@ -48,6 +51,13 @@ export class BodyStream {
       if (this.isOver) return undefined;
       await this.more();
     }
+  }
+
+  /** For a body that is known to be small. */
+  async readAll(): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    for (let piece = await this.read(); piece !== undefined; piece = await this.read()) pieces.push(Buffer.from(piece));
+    return pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
   }
 
   /** Pieces wait for the cluster, so V8 would free them only with a full collection. Those of HTTP/2 share memory with other streams. */

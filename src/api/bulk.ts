@@ -11,9 +11,10 @@
 //      So does a chunk that replaces jobs, because the last line with an id must win.
 
 import { hash } from "node:crypto";
+import { Readable } from "node:stream";
 import { release } from "../base/bytes.ts";
 import { BugError, PawlError } from "../base/errors.ts";
-import { ChunkCutter } from "../client/ndjson.ts";
+import { ChunkCutter, onlyChunk } from "../client/ndjson.ts";
 import type { Chunk } from "../client/ndjson.ts";
 import type { ChangeOrigin } from "../jobs/views.ts";
 import { limits } from "../limits.ts";
@@ -21,7 +22,7 @@ import type { System, Timer } from "../system.ts";
 import * as answers from "./answers.ts";
 import type { Requester } from "./access/authentication.ts";
 import type { Backend } from "./backend.ts";
-import type { BodyStream } from "./bodystream.ts";
+import { BodyStream, type ListBody } from "./bodystream.ts";
 import { BulkWindow } from "./bulkwindow.ts";
 import { chunkHash, readChunk, resultsOf } from "./bulkchunk.ts";
 import type { ReadChunk } from "./bulkchunk.ts";
@@ -54,11 +55,12 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
       handle: async ({ body, query, origin, caller, header }) => {
         const mode = modeOf(query);
         const isFixed = fixedTimes(mode, header);
-        const request = { backend, system, body, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header), isFixed };
-        if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request);
+        const request = { backend, system, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header), isFixed };
+        if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request, body);
+        if (!(body instanceof BodyStream)) return answerAtOnce(request, body, { window, open });
         const answer = open.stream(caller.name, () => new BatchStream(system, () => body.leave()));
         const list = new ListOfJobs(request, answer, window);
-        const running = list.run();
+        const running = list.run(body);
         // Proxies such as nginx stop sending the body once the response begins. Until then, the results wait (B4).
         if (header(FORWARDED_FOR) !== undefined) await list.bodyRead.promise;
         void running.then(() => answer.finish(), (error: unknown) => breakOff(answer, error));
@@ -68,12 +70,19 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   ];
 }
 
-/** A small batch, like those of the job library, counts as an ordinary request: hundreds of processes may each have one open. */
-async function answerAtOnce(request: Parts): Promise<Result> {
+/**
+ * A small batch, like those of the job library, counts as an ordinary request: hundreds of processes may each have one open. A large one
+ * from a stream takes its place among the other lists.
+ */
+async function answerAtOnce(request: Parts, body: ListBody, ofLarge?: { window: BulkWindow; open: FairShare }): Promise<Result> {
+  const bytes = body instanceof BodyStream ? await body.readAll().finally(() => body.leave()) : body;
   let text = "";
-  await new ListOfJobs(request, { destroyed: false, push: (lines) => (text += lines) }).run();
-  request.body.leave();
-  return { body: Buffer.from(text), contentType: NDJSON };
+  const list = new ListOfJobs(request, { destroyed: false, push: (lines) => (text += lines) }, ofLarge?.window);
+  const release = ofLarge?.open.take(request.caller.name, 1, (why) => list.displace(why));
+  await list.runWhole(bytes).finally(release);
+  // As after a 503, the library should open a new stream, which a load balancer may give to another member.
+  if (list.isUnavailable && !(body instanceof BodyStream)) return { body: text, contentType: NDJSON, headers: { connection: "close" } };
+  return { body: text, contentType: NDJSON };
 }
 
 /** An unforeseen error cuts the response off, and a bug ends the process. */
@@ -87,7 +96,6 @@ type Output = { readonly destroyed: boolean; push(lines: string): unknown };
 type Parts = {
   readonly backend: Backend;
   readonly system: System;
-  readonly body: BodyStream;
   readonly query: BulkQuery;
   readonly mode: CreateMode | undefined;
   readonly origin: ChangeOrigin;
@@ -113,6 +121,8 @@ class ListOfJobs {
   private readonly linesMax: number;
   /** Chunks whose results were not told yet, in their order. */
   private readonly untold: Promise<void>[] = [];
+  private body: BodyStream | undefined;
+  private displaced: PawlError | undefined;
   private lines = 0;
   private cursor: number;
   private submitted = 0;
@@ -128,30 +138,65 @@ class ListOfJobs {
     this.parts = parts;
     this.cursor = query.cursor ?? 0;
     this.chunkLinesMax = origin.key === undefined ? limits.bulkKeylessLinesMax : limits.bulkChunkLinesMax;
-    this.idOfLine = origin.key === undefined ? timeOrderedIds(() => system.wallMs()) : lineIds(origin);
+    // The libraries name every job.
+    let ids: ((line: number) => string) | undefined;
+    this.idOfLine = (line) => (ids ??= origin.key === undefined ? timeOrderedIds(() => system.wallMs()) : lineIds(origin))(line);
     this.answer = answer;
     this.window = window;
     this.linesMax = window === undefined ? limits.bulkSmallLinesMax : limits.bulkLinesMax;
   }
 
+  get isUnavailable(): boolean {
+    return this.failure instanceof PawlError && (this.failure.code === "unavailable" || this.failure.code === "no_quorum");
+  }
+
+  /** Another caller needs the room. That stops a whole list only while it waits for its turn. */
+  displace(why: PawlError): void {
+    this.displaced = why;
+  }
+
   /** A refusal becomes the last line. Any other error is thrown. */
-  async run(): Promise<void> {
+  async run(body: BodyStream): Promise<void> {
+    this.body = body;
     let isWhole = true;
     const cutter = new ChunkCutter(this.cursor, this.chunkLinesMax);
-    const broken = await this.takeAll(cutter).then((whole) => void (isWhole = whole), (error: unknown) => error);
+    const broken = await this.takeAll(body, cutter).then((whole) => void (isWhole = whole), (error: unknown) => error);
     this.bodyRead.resolve();
     cutter.release();
     await Promise.all(this.untold);
+    this.end(broken, isWhole);
+  }
+
+  /** As `run`. Most small lists are one chunk, which has nothing to wait for. */
+  async runWhole(bytes: Buffer): Promise<void> {
+    const chunk = onlyChunk(bytes, this.cursor, this.chunkLinesMax);
+    if (chunk === undefined) return this.run(new BodyStream(Readable.from([bytes], { objectMode: false }), this.parts.system));
+    try {
+      const parsed = await this.parse(chunk);
+      const read = await withKnownSecrets(this.parts.backend, parsed, chunk.bytes);
+      if (this.window !== undefined) await this.window.enter();
+      if (this.displaced !== undefined) {
+        this.window?.left(undefined);
+        throw this.displaced;
+      }
+      this.told(read.lastLine, await this.sendWithin(read, this.originOf(chunk, parsed)));
+    } catch (error) {
+      return this.end(error, true);
+    }
+    this.end(undefined, true);
+  }
+
+  private end(broken: unknown, isWhole: boolean): void {
     const failure = this.failure ?? broken;
     if (failure !== undefined && !(failure instanceof PawlError)) throw failure;
-    this.say({ ...lastWord(failure, isWhole, this.linesMax), ...this.sums() });
+    this.say(lastWord(failure, isWhole, this.linesMax));
   }
 
   /** False when the request is longer than it may be; the rest of its lines is read, so that the sender gets to the answer. */
-  private async takeAll(cutter: ChunkCutter): Promise<boolean> {
+  private async takeAll(body: BodyStream, cutter: ChunkCutter): Promise<boolean> {
     let bytes = 0;
     let hasRoom = true;
-    for (let piece = await this.read(cutter); piece !== undefined; piece = await this.read(cutter)) {
+    for (let piece = await this.read(body, cutter); piece !== undefined; piece = await this.read(body, cutter)) {
       bytes += piece.length;
       if (bytes > limits.bulkBodyMaxBytes) return false;
       hasRoom &&= await this.takeChunks(cutter.cut(piece));
@@ -160,8 +205,8 @@ class ListOfJobs {
   }
 
   /** Who waits for an answer before he sends more gets it for as many lines as always. */
-  private async read(cutter: ChunkCutter): Promise<Uint8Array | undefined> {
-    const { body, system } = this.parts;
+  private async read(body: BodyStream, cutter: ChunkCutter): Promise<Uint8Array | undefined> {
+    const { system } = this.parts;
     const reading = body.read();
     if (cutter.openLines < limits.bulkChunkLinesMax) return reading;
     let patience: Timer | undefined;
@@ -174,15 +219,13 @@ class ListOfJobs {
 
   /** False, and nothing taken, from the first chunk on for which the request has no room. */
   private async takeChunks(chunks: Iterable<Chunk>): Promise<boolean> {
-    const { window, parts: { backend, caller, system, mode, query, inNodeTime, isFixed } } = this;
-    const timed: ToNodeTime = (body, line = 1) => inNodeTime(body, line - 1 - (query.cursor ?? 0));
-    const fixed: FixedTimes = (body, line = 1) => isFixed(body, line - 1 - (query.cursor ?? 0));
+    const { window, parts: { backend, system, mode } } = this;
     for (const chunk of chunks) {
       this.lines += chunk.lastLine - chunk.firstLine + 1;
       if (this.lines > this.linesMax) return false;
       while (this.untold.length >= limits.bulkChunksInFlightMax) await this.untold[0];
       if (this.hasBroken || this.answer.destroyed) return true;
-      const parsed = await readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed, fixed, turnOf(backend, caller));
+      const parsed = await this.parse(chunk);
       const read = await withKnownSecrets(backend, parsed, chunk.bytes);
       // (B5)
       while ((read.hasFollowers || mayReplace(mode)) && this.untold.length > 0) await this.untold[0];
@@ -198,6 +241,13 @@ class ListOfJobs {
       await new Promise<void>((resolve) => system.soon(resolve));
     }
     return true;
+  }
+
+  private parse(chunk: Chunk): Promise<ReadChunk> {
+    const { backend, caller, system, mode, query, inNodeTime, isFixed } = this.parts;
+    const timed: ToNodeTime = (body, line = 1) => inNodeTime(body, line - 1 - (query.cursor ?? 0));
+    const fixed: FixedTimes = (body, line = 1) => isFixed(body, line - 1 - (query.cursor ?? 0));
+    return readChunk(chunk, backend, caller, system.wallMs(), this.idOfLine, mode, timed, fixed, turnOf(backend, caller));
   }
 
   private originOf({ bytes, firstLine }: Chunk, { hasTraces, refusals }: ReadChunk): OriginOf {
@@ -251,6 +301,10 @@ class ListOfJobs {
     const sent = await sending;
     await before;
     this.untold.shift();
+    this.told(lastLine, sent);
+  }
+
+  private told(lastLine: number, sent: Sent): void {
     if ("error" in sent) return this.fail(sent.error);
     if (this.failure !== undefined) return this.fail(new PawlError("unavailable", "later lines were processed", { outcome: "unknown" }));
     const { results, dry_run: isTrial = false } = this.parts.query;
@@ -260,31 +314,29 @@ class ListOfJobs {
     this.submitted += isTrial ? 0 : submitted;
     this.refused += refused;
     this.existing += existing;
-    this.say(this.sums(), text);
+    this.say("", text);
   }
 
   private fail(error: unknown): void {
     const { failure } = this;
-    this.parts.body.stop();
+    this.body?.stop();
     if (failure === undefined) this.failure = error;
     else if (failure instanceof PawlError && error instanceof PawlError && error.outcome === "unknown") {
       this.failure = new PawlError(failure.code, failure.message, { outcome: "unknown", reason: failure.reason, cause: failure });
     }
   }
 
-  private sums(): object {
-    const { submitted, refused, existing } = this;
-    return { cursor: String(this.cursor), submitted, refused, ...(this.parts.mode && { existing }) };
-  }
-
-  /** In one piece, since each costs a write of its own. */
-  private say(value: object, before = ""): void {
-    this.answer.push(`${before}${JSON.stringify(value)}\n`);
+  /** A line with these fields and the sums. It goes in one piece with what is before it, since each costs a write of its own. */
+  private say(fields: string, before = ""): void {
+    const { cursor, submitted, refused, existing, parts: { mode } } = this;
+    const sums = `"cursor":"${cursor}","submitted":${submitted},"refused":${refused}${mode ? `,"existing":${existing}` : ""}`;
+    this.answer.push(`${before}{${fields}${sums}}\n`);
   }
 }
 
-function lastWord(failure: PawlError | undefined, isWhole: boolean, linesMax: number): object {
+function lastWord(failure: PawlError | undefined, isWhole: boolean, linesMax: number): string {
+  if (failure === undefined && isWhole) return '"done":true,';
   const limit = `a request is limited to ${linesMax} lines and ${limits.bulkBodyMaxBytes} bytes; resume from the cursor`;
-  if (failure === undefined) return isWhole ? { done: true } : { limit };
-  return { error: { ...presentCodedError(failure), outcome: failure.outcome } };
+  if (failure === undefined) return `"limit":${JSON.stringify(limit)},`;
+  return `"error":${JSON.stringify({ ...presentCodedError(failure), outcome: failure.outcome })},`;
 }

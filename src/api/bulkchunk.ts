@@ -14,9 +14,11 @@ import type { Backend } from "./backend.ts";
 import type { AskForTurn } from "./turns.ts";
 import type { BatchReply } from "./job-input/submit-batch.ts";
 import { submissionOf } from "./job-input/round-trip.ts";
+import { addByTemplate } from "./job-input/templates.ts";
+import type { JobSpec } from "../definition/spec.ts";
 import { parseText } from "./json.ts";
 import { checkedJobBody } from "./parse.ts";
-import { newJob } from "./schemas.ts";
+import { newJob, type NewJobBody } from "./schemas.ts";
 import { bodyCheck } from "./validation.ts";
 import { presentAccepted, specInMode, type FixedTimes } from "./job-input/if-exists.ts";
 import { asSent } from "./job-input/caller-clock.ts";
@@ -49,29 +51,38 @@ export async function readChunk(
   chunk: Chunk, backend: Backend, caller: Requester, nowMs: number, idOfLine: (line: number) => string, mode?: CreateMode, timed = asSent,
   isFixed?: FixedTimes, turn?: AskForTurn,
 ): Promise<ReadChunk> {
-  const { firstLine, lastLine, bytes } = chunk;
-  const tooLong = new Set(chunk.tooLong);
-  const lines = linesOf(bytes);
+  const { firstLine, lastLine, bytes, tooLong } = chunk;
+  // Only the libraries declare their types, and write their lines so that templates fit.
+  const lines = mode?.declaresType === true ? bytesOfLines(bytes) : linesOf(bytes);
   const refusals = new Map<number, CodedError>();
   const places: number[] = [];
   let hasFollowers = false;
   let hasTraces = false;
+  const check = (text: string, line: number): { body: NewJobBody; ownId: string; spec: JobSpec } => {
+    const body = checkedJobBody(parseText(text, "the line"), checked, backend, nowMs, mode?.declaresType);
+    const ownId = body.job_id ?? idOfLine(line);
+    const asked = specInMode(placed(timed(body, line), caller), mode, backend, nowMs, ownId);
+    return { body, ownId, spec: scoped(asked, asked.namespace, caller) };
+  };
+  const reading = { backend, caller, nowMs, timed, isFixed, check };
   const writer = idleWriter ?? new BulkWriter();
   idleWriter = undefined;
   writer.begin();
   for (let place = 0; place < lines.length; place++) {
     const waiting = turn?.();
     if (waiting !== undefined) await waiting;
+    const line = lines[place];
     try {
-      if (tooLong.has(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
-      const body = checkedJobBody(parseText(textOf(lines[place]), "the line"), checked, backend, nowMs, mode?.declaresType);
-      const ownId = body.job_id ?? idOfLine(firstLine + place);
-      const asked = specInMode(placed(timed(body, firstLine + place), caller), mode, backend, nowMs, ownId);
-      const spec = scoped(asked, asked.namespace, caller);
-      checkMayMake(caller, spec);
-      writer.add(ownId, spec, isFixed?.(body, firstLine + place));
-      hasFollowers ||= spec.schedule.kind === "after";
-      hasTraces ||= body.traceparent !== undefined;
+      if (tooLong.includes(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
+      let hasTrace = typeof line === "object" ? addByTemplate(writer, line, firstLine + place, reading) : undefined;
+      if (hasTrace === undefined) {
+        const { body, ownId, spec } = check(textOf(typeof line === "object" ? decoded(line) : line), firstLine + place);
+        checkMayMake(caller, spec);
+        writer.add(ownId, spec, isFixed?.(body, firstLine + place));
+        hasFollowers ||= spec.schedule.kind === "after";
+        hasTrace = body.traceparent !== undefined;
+      }
+      hasTraces ||= hasTrace;
       places.push(place);
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
@@ -98,6 +109,15 @@ function linesOf(bytes: Buffer): (string | undefined)[] {
     const end = newline < 0 ? bytes.length : newline;
     for (const line of textsOf(bytes.subarray(from, end))) lines.push(line);
     from = end + 1;
+  }
+  return lines;
+}
+
+function bytesOfLines(bytes: Buffer): Buffer[] {
+  const lines: Buffer[] = [];
+  for (let from = 0; from <= bytes.length; from += (lines.at(-1) as Buffer).length + 1) {
+    const newline = bytes.indexOf(NEWLINE, from);
+    lines.push(bytes.subarray(from, newline < 0 ? bytes.length : newline));
   }
   return lines;
 }

@@ -17,7 +17,7 @@ import type { Permission } from "../jobs/access.ts";
 import type { Requester } from "./access/authentication.ts";
 import { problem } from "./answers.ts";
 import { canonicalHash } from "./json.ts";
-import type { BodyStream } from "./bodystream.ts";
+import type { ListBody } from "./bodystream.ts";
 import { unsupported } from "./problem.ts";
 import { isSecretName } from "../worker/secrets/references.ts";
 import { isGroupName, isPrincipalName } from "../protocol/access.ts";
@@ -62,6 +62,15 @@ export type CallLink = {
   /** Emits "close". */
   readonly response: EventEmitter & { readonly writableEnded: boolean };
   isClosed(): boolean;
+  /** If the caller has asked, over a stream, for the call to stand. */
+  readonly standing?: StandingLink | undefined;
+};
+
+export type StandingLink = {
+  /** Sends an interim reply. */
+  reply(body: Uint8Array): void;
+  /** `take` gets each further body of the caller's, once it is admitted, including those that came before. */
+  listen(take: (body: Uint8Array) => void): void;
 };
 
 export type Result = {
@@ -128,7 +137,7 @@ type RouteOf<Body extends TObject, Query extends TObject> = Row & {
 type ListRouteOf<Query extends TObject> = Row & {
   readonly body: TObject;
   readonly query: Query;
-  handle(call: Call<BodyStream, Static<Query>>): Promise<Result> | Result;
+  handle(call: Call<ListBody, Static<Query>>): Promise<Result> | Result;
 };
 
 const endless: ReadonlySet<string> = new Set(["text/event-stream", "application/octet-stream"]);
@@ -140,7 +149,7 @@ export function route<Body extends TObject, Query extends TObject>(row: RouteOf<
 
 /** As `route`, but its handler reads the body, and checks each line itself. */
 export function listRoute<Query extends TObject>(row: ListRouteOf<Query>): Route {
-  return { ...row, isList: true, handle: (call) => row.handle(call as Call<BodyStream, Static<Query>>) };
+  return { ...row, isList: true, handle: (call) => row.handle(call as Call<ListBody, Static<Query>>) };
 }
 
 export function routeName(route: Pick<Route, "method" | "path">): string {
@@ -148,7 +157,10 @@ export function routeName(route: Pick<Route, "method" | "path">): string {
 }
 
 /** What is known of a request before its body is read. */
-export type Arrival = Pick<FastifyRequest, "headers" | "ip" | "host">;
+export type Arrival = Pick<FastifyRequest, "headers" | "ip" | "host"> & {
+  /** Stands for a library's stream, all of whose requests have the same credential. */
+  readonly stream?: object;
+};
 
 /** Who sent a request. `hold`: an answer without an end, which ends when he may not have it any more. */
 export type Asker = {
@@ -318,26 +330,28 @@ export function callOf(row: Route, request: Asked, caller: Requester, from: stri
   const params = request.params as Readonly<Record<string, string>>;
   const key = row.change ? idempotencyKey(request.headers["idempotency-key"]) : undefined;
   const call = row.change ? parseCallHeader(request.headers[CALL_HEADER]) : undefined;
-  const asked = withoutHold(request.query);
-  const sent = request.body === NO_BODY ? null : request.body;
+  const origin: { -readonly [Name in keyof ChangeOrigin]: ChangeOrigin[Name] } = { principal: caller.name, from, route: routeName(row) };
+  if (caller.number !== 0) Object.assign(origin, { number: caller.number, via: caller.via });
+  if (key !== undefined) origin.key = key;
+  if (call !== undefined) origin.call = call;
+  // Of a list each chunk has its own.
+  if (key !== undefined && !row.isList) {
+    const sent = request.body === NO_BODY ? null : request.body;
+    origin.bodyHash = canonicalHash(params, withoutHold(request.query), bodyWithoutTrace(sent) ?? null);
+  }
   return {
     body: request.body,
     query: request.query,
     url: request.url,
-    header: (name) => [request.headers[name]].flat()[0],
+    header: (name) => firstOf(request.headers[name]),
     param: (name) => checkedParam(name, params[name] ?? ""),
     caller,
-    origin: {
-      principal: caller.name,
-      ...(caller.number === 0 ? {} : { number: caller.number, via: caller.via }),
-      from,
-      route: routeName(row),
-      ...(key === undefined ? {} : { key }),
-      ...(call === undefined ? {} : { call }),
-      // Of a list each chunk has its own.
-      ...(key === undefined || row.isList ? {} : { bodyHash: canonicalHash(params, asked, bodyWithoutTrace(sent) ?? null) }),
-    },
+    origin,
   };
+}
+
+function firstOf(header: string | string[] | undefined): string | undefined {
+  return Array.isArray(header) ? header[0] : header;
 }
 
 /** `hold` doesn't count for an Idempotency-Key. When an outbox repeats a row, later rows may have arrived since. */

@@ -2,7 +2,7 @@
 
 export type Eventually<T> = T | PromiseLike<T>;
 
-function isPending<T>(value: Eventually<T>): value is PromiseLike<T> {
+export function isPending<T>(value: Eventually<T>): value is PromiseLike<T> {
   return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === "function";
 }
 

@@ -21,7 +21,7 @@ import { CHECK_PATH, watchOf } from "./silence.ts";
 import { staleAnswerOf, stalePathOf } from "./stale-reads.ts";
 import type { StaleReads } from "./stale-reads.ts";
 import { TransportError, isUnreachable } from "./transport.ts";
-import type { Transport, TransportResponse } from "./transport.ts";
+import type { StandingCall, Transport, TransportResponse } from "./transport.ts";
 
 export type ClientCall = {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
@@ -41,6 +41,7 @@ export type ClientCall = {
   readonly signal?: AbortSignal | undefined;
   /** Of a long poll. */
   readonly waitMs?: number | undefined;
+  readonly standing?: StandingCall | undefined;
 };
 
 export type CallerOptions = {
@@ -241,7 +242,7 @@ export class Caller {
 
   private async send<T>(call: ClientCall, sending: Sending<T>, server: string, signal: AbortSignal | undefined): Promise<T | PawlError> {
     const { token, transport, system } = this.options;
-    const { method, path, lines, waitMs } = call;
+    const { method, path, lines, waitMs, standing } = call;
     const { key, id, read, retryAfter, maybeDone } = sending;
     const body = lines ?? withinLimit(call.json ?? JSON.stringify(call.body));
     sending.bodyLength = body?.length;
@@ -253,7 +254,8 @@ export class Caller {
     if (call.headers !== undefined) Object.assign(headers, call.headers);
     const [watch, sentAtMs] = [watchOf(this.options), system.monotonicMs()];
     try {
-      const response = await transport.send({ server, method, path, headers, body, signal, ...(waitMs && { waitMs }) });
+      const ofPoll = (waitMs || standing) && { waitMs, ...(standing && { standing }) };
+      const response = await transport.send({ server, method, path, headers, body, signal, ...ofPoll });
       watch?.heard(server, response);
       if (response.status < 300) return await read(response, maybeDone);
       const failure = failureOf(response.status, await textOf(response), call.change === true);

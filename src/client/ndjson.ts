@@ -21,6 +21,16 @@ export type Chunk = {
   readonly tooLong: readonly number[];
 };
 
+/** What a `ChunkCutter` would make of a whole list, without a copy. Undefined unless that is one chunk of complete lines. */
+export function onlyChunk(list: Buffer, cursor: number, linesMax: number): Chunk | undefined {
+  if (list.at(-1) !== NEWLINE || list.length > limits.bulkChunkMaxBytes) return undefined;
+  let lastLine = cursor + 1;
+  for (let at = list.indexOf(NEWLINE); at < list.length - 1; at = list.indexOf(NEWLINE, at + 1)) {
+    if (lastLine++ % linesMax === 0) return undefined;
+  }
+  return { firstLine: cursor + 1, lastLine, bytes: list.subarray(0, -1), tooLong: [] };
+}
+
 export class ChunkCutter {
   /** The lines of the open chunk, up to `lineAt`, and behind them the beginning of a line. */
   private buffer = Buffer.alloc(0);

@@ -20,6 +20,15 @@ export type TransportRequest = {
   readonly waitMs?: number | undefined;
   /** True if it only asks whether the member is there. */
   readonly isCheck?: boolean | undefined;
+  /** Asks for a worker's call to stand. A transport that can't do that sends an ordinary request. */
+  readonly standing?: StandingCall | undefined;
+};
+
+export type StandingCall = {
+  /** The call stands. `send` adds a body to it, which is lost if the call has ended. */
+  opened(send: (body: string) => void): void;
+  /** An interim reply has come. */
+  replied(text: string): void;
 };
 
 export type TransportResponse = {
@@ -29,6 +38,8 @@ export type TransportResponse = {
   readonly body: AsyncIterable<Uint8Array>;
   /** The whole body, if the transport has read it already. */
   readonly text?: string | undefined;
+  /** It came over the Node.js library's stream. */
+  readonly isStreamed?: boolean | undefined;
 };
 
 export type Transport = {

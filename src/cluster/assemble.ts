@@ -234,6 +234,7 @@ function raftOf(options: AssembleOptions, log: RaftLog, state: State, stored: St
   const timing = {
     electionTimeoutMs,
     heartbeatMs,
+    batchMs: limits.followerBatchMs,
     appendsInFlightMax,
     appendMaxBytes,
     uncommittedMaxBytes,

@@ -7,6 +7,7 @@
 // (R4) After a gap of the loop longer than an election timeout a leader proposes nothing before a quorum round confirmed it.
 // (R5) Members are those of the newest membership in the log, committed or not, for clocks as for consensus; links know a few more.
 // (R6) While its state is outdated it only votes, copies and applies; a leader proposes the raise, and nothing else (H14).
+// (R7) The inputs on a job's way get a short turn, which only applies, proposes and sends. A full turn follows within limits.fullTurnMs.
 
 import { assert, PawlError } from "../base/errors.ts";
 import type { WorkerMessage } from "../dispatch/messages.ts";
@@ -39,7 +40,7 @@ import { Reads } from "./answers/reads.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import { RidingResults } from "./leading/riding.ts";
 import { keepUp } from "./keep-up.ts";
-import { isRoutine } from "./routine-frames.ts";
+import { isAskingLeader, isOnJobsWay, isRoutine } from "./routine-frames.ts";
 import { StateHashes } from "./upkeep/statehashes.ts";
 import { Steward } from "./leading/steward.ts";
 import { timed } from "./figures/timings.ts";
@@ -68,6 +69,9 @@ export class Replica {
   leadership: Leadership | undefined;
   private readonly timer: WakeTimer;
   private turnWaiting = false;
+  private needsFullTurn = true;
+  /** Set by the first short turn after a full one. */
+  private fullTurnDueMs: number | undefined;
   private stopped = false;
   private lastTurnMs = Number.POSITIVE_INFINITY;
   private readonly contact = new Contact();
@@ -120,7 +124,7 @@ export class Replica {
       failed: (error) => this.fail(error),
     });
     this.workers = new WorkerMail(this, parts.system, (to, frame) => this.send(to, frame));
-    this.timer = new WakeTimer(parts.system, () => this.wake());
+    this.timer = new WakeTimer(parts.system, () => this.wake(this.leadership && this.fullTurnDueMs !== undefined ? "short" : "full"));
     this.state.watcher = watching(this, () => parts.system.monotonicMs(), (_number, hash) => this.hashes.marked(hash));
   }
 
@@ -147,7 +151,8 @@ export class Replica {
     const nowMs = this.parts.system.monotonicMs();
     const isNews = !isRoutine(frame, this, this.parts.wheel, nowMs);
     this.take(from, frame, nowMs);
-    if (isNews || this.raft.hasReady()) this.wake();
+    if (isAskingLeader(frame)) this.raft.hurry(from, nowMs + limits.followerAwaitedMs);
+    if (isNews || this.raft.hasReady()) this.wake(isOnJobsWay(frame) ? "short" : "full");
   }
 
   private take(from: string, frame: Frame, nowMs: number): void {
@@ -158,7 +163,8 @@ export class Replica {
         if ((frame.message.kind === "append" || frame.message.kind === "heartbeat") && frame.message.term === this.raft.status().term) {
           this.contact.heardLeader(nowMs);
           const commit = frame.message.kind === "append" ? frame.message.commit : frame.message.leaderCommit;
-          this.freshness.heard(commit, frame.message.term, nowMs);
+          // The commit in an append may have been held back (raft/replication.ts A6).
+          this.freshness.heard(commit, frame.message.term, frame.message.kind === "append" ? nowMs - limits.followerBatchMs : nowMs);
           if (this.freshness.applied(this.state.appliedIndex, (index) => this.raft.term(index))) this.events.events();
         }
         return;
@@ -199,7 +205,7 @@ export class Replica {
   submit(change: Change | Order, key: KeyUse | undefined, bytes: number, answer: Answering): void {
     if (this.stopped) return answer(new PawlError("unavailable", "this node is stopping; try another node"));
     this.proposals.submit(change, key, bytes, this.parts.system.monotonicMs(), answer);
-    this.wake();
+    this.wake(change.kind === "create_many" ? "short" : "full");
   }
 
   /** What the face says became of attempts. */
@@ -249,7 +255,8 @@ export class Replica {
   // The turn.
 
   /** Asks for a turn soon. Any number of inputs shares one. */
-  wake(): void {
+  wake(turn: "short" | "full" = "full"): void {
+    this.needsFullTurn ||= turn === "full";
     if (this.turnWaiting || this.stopped) return;
     this.turnWaiting = true;
     this.parts.system.soon(() => this.turn());
@@ -280,6 +287,11 @@ export class Replica {
     const gapMs = nowMs - this.lastTurnMs;
     this.lastTurnMs = nowMs;
     if (gapMs > limits.electionTimeoutMs) this.afterGap(gapMs, nowMs);
+    this.fullTurnDueMs ??= nowMs + limits.fullTurnMs;
+    const isDue = this.needsFullTurn || nowMs + 1 > this.fullTurnDueMs || this.leadership?.isBusy === true;
+    if (!isDue) return this.shortTurn(nowMs, this.fullTurnDueMs);
+    this.needsFullTurn = false;
+    this.fullTurnDueMs = undefined;
     if (this.writer.isStalled(nowMs)) this.raft.stepDown(nowMs);
     this.raft.tick(nowMs);
     this.session?.tick(nowMs, this.parts.system.wallMs());
@@ -290,17 +302,37 @@ export class Replica {
     this.historyFetch.tick(nowMs);
     this.drain(nowMs);
     if (!isOutdated(this.state)) keepUp(this.parts, this.bodies, this.leadership?.desk, nowMs);
-    this.advanceWheel();
-    if (this.committed.leavesPlanning(this.stats.turns)) this.wake();
-    else this.proposeAndForward(nowMs);
-    this.drain(nowMs);
-    for (const message of this.riding.due(nowMs)) this.toLeader(message, false);
+    this.planAndSend(nowMs, true);
     this.parts.checkpointer.maybe(nowMs);
     this.timer.set(this.nextWakeMs(), nowMs);
   }
 
+  /** (R7) */
+  private shortTurn(nowMs: number, fullTurnDueMs: number): void {
+    if (this.leadership) this.raft.tick(nowMs);
+    this.drain(nowMs);
+    this.planAndSend(nowMs, false);
+    this.timer.set(Math.min(fullTurnDueMs, this.nextSendMs()), nowMs);
+  }
+
+  private planAndSend(nowMs: number, isFull: boolean): void {
+    this.advanceWheel();
+    if (this.committed.leavesPlanning(this.stats.turns)) this.wake();
+    else if (this.leadership && !isFull) this.propose(this.leadership, nowMs);
+    else this.proposeAndForward(nowMs);
+    this.drain(nowMs);
+    for (const message of this.riding.due(nowMs)) this.toLeader(message, false);
+  }
+
   /** Performs what the core asks for until it asks for nothing more. */
   private drain(nowMs: number): void {
+    this.performReady(nowMs);
+    this.applyCommitted(nowMs);
+    // A follower may have to hear of what was applied.
+    this.performReady(nowMs);
+  }
+
+  private performReady(nowMs: number): void {
     while (this.raft.hasReady()) {
       const ready = this.raft.take(nowMs);
       if (ready.write) this.write(ready.write);
@@ -310,7 +342,6 @@ export class Replica {
       if (ready.role) this.roleChanged(nowMs);
       this.reads.done(ready.reads, this.state.appliedIndex);
     }
-    this.applyCommitted(nowMs);
   }
 
   private write(write: LogWrite): void {
@@ -319,7 +350,7 @@ export class Replica {
       if (this.stopped) return;
       this.raft.persisted(write.number, this.parts.system.monotonicMs());
       this.riding.written();
-      this.wake();
+      this.wake("short");
     });
   }
 
@@ -331,7 +362,7 @@ export class Replica {
   }
 
   private applyCommitted(nowMs: number): void {
-    const { commit } = this.raft.status();
+    const { commit } = this.raft;
     if (this.state.appliedIndex >= commit) return;
     const { committed, stats } = this;
     if (!committed.hasTime(stats.turns, this.parts.system.monotonicMs())) return this.wake();
@@ -387,6 +418,7 @@ export class Replica {
       send: (to, message, gate) => (gate === undefined ? this.toWorker(to, message) : this.workers.add(gate, to, message)),
       refuse: (worker, message, gate) => this.workers.add(gate, worker, message),
       steward: new Steward(this.raft, this.proposals, this.clock, { alarm, placeOf, housekeeping, space, holdings }, system.monotonicMs()),
+      hurry: (follower, untilMs) => this.raft.hurry(follower, untilMs),
       housekeeping, timings, counts: this.workers.counts, logs: () => this.raft.status(),
       alarm,
       failed: (error) => void (this.stopped || this.fail(error)),
@@ -420,6 +452,7 @@ export class Replica {
 
   private afterGap(gapMs: number, nowMs: number): void {
     this.events.alarm(`the event loop stalled for ${Math.round(gapMs)} ms`);
+    this.needsFullTurn = true;
     this.writer.paused(gapMs, nowMs);
     this.parts.checkpointer.paused(gapMs, nowMs);
     if (!this.leadership || this.confirming) return;
@@ -461,9 +494,7 @@ export class Replica {
     }
     if (this.leadership) {
       this.leadership.tick(nowMs);
-      if (!this.confirming) while (this.leadership.propose((data) => this.offer(data, nowMs), this.parts.wheel.hasDue));
-      raft.commitMayWait(this.leadership.nextExpectedMs);
-      return;
+      return this.propose(this.leadership, nowMs);
     }
     if (isOutdated(state)) {
       const isRaising = leader === this.id && state.appliedIndex === status.lastIndex && this.offer(raisingEntry(state), nowMs);
@@ -474,18 +505,31 @@ export class Replica {
     }
   }
 
+  private propose(leadership: Leadership, nowMs: number): void {
+    leadership.continueWork();
+    if (!this.confirming) while (leadership.propose((data) => this.offer(data, nowMs), this.parts.wheel.hasDue));
+    this.raft.commitMayWait(leadership.nextExpectedMs);
+  }
+
   private offer(data: Uint8Array, nowMs: number): { index: number; term: number } | undefined {
     const taken = this.raft.propose(data, nowMs);
     return "refused" in taken ? undefined : taken;
   }
 
   private nextWakeMs(): number {
-    const { wheel, checkpointer, system } = this.parts;
-    let atMs = Math.min(this.raft.nextDeadlineMs(), this.session?.nextWakeMs() ?? Number.POSITIVE_INFINITY, checkpointer.nextWakeMs());
+    const { checkpointer, system } = this.parts;
+    let atMs = Math.min(this.nextSendMs(), this.session?.nextWakeMs() ?? Number.POSITIVE_INFINITY, checkpointer.nextWakeMs());
     atMs = Math.min(atMs, this.writer.nextWakeMs(this.raft.status().role === "leader"), this.snapshots.sender.nextWakeMs());
-    atMs = Math.min(atMs, this.historyFetch.nextWakeMs(), this.riding.nextWakeMs);
+    atMs = Math.min(atMs, this.historyFetch.nextWakeMs());
     if (!isOutdated(this.state)) atMs = Math.min(atMs, this.bodies.nextWakeMs());
     if (this.proposals.unanswered > 0) atMs = Math.min(atMs, system.monotonicMs() + limits.heartbeatMs);
+    return this.leadership?.isHeld === false ? Math.min(atMs, this.leadership.nextUpkeepMs) : atMs;
+  }
+
+  /** When the next message or entry is due. */
+  private nextSendMs(): number {
+    const { wheel, system } = this.parts;
+    const atMs = Math.min(this.raft.nextDeadlineMs(), this.riding.nextWakeMs);
     if (!this.leadership) return atMs;
     const waiting = this.leadership.desk.waiting + this.proposals.waiting > 0 || this.parts.wheel.hasDue;
     if (this.leadership.isHeld) return atMs;

@@ -8,6 +8,18 @@ type Receiver = {
   readonly clock: { read(): { readonly trusted: boolean } };
 };
 
+/** Whether the frame needs no more than a short turn. */
+export function isOnJobsWay(frame: Frame): boolean {
+  if (frame.kind === "raft") return frame.message.kind === "append" || frame.message.kind === "append_reply";
+  return frame.kind === "workers" || (frame.kind === "change" && frame.change.kind === "create_many");
+}
+
+/** Whether the frame shows that a caller or a worker waits at its sender. */
+export function isAskingLeader(frame: Frame): boolean {
+  if (frame.kind === "worker") return frame.message.kind !== "beat";
+  return frame.kind === "workers" || frame.kind === "change" || (frame.kind === "raft" && frame.message.kind === "read_index");
+}
+
 /** Call it before the frame is taken in. */
 export function isRoutine(frame: Frame, receiver: Receiver, wheel: { readonly hasDue: boolean }, nowMs: number): boolean {
   if (frame.kind === "raft") return frame.message.kind === "heartbeat_reply";

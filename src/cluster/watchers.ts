@@ -8,7 +8,7 @@ import type { AttachedWorkers } from "./workers/attached.ts";
 export type Listeners = {
   readonly session: WorkerSession | undefined;
   readonly attached: AttachedWorkers | undefined;
-  readonly leadership: { readonly desk: LeaderDesk } | undefined;
+  readonly leadership: { readonly desk: LeaderDesk; concerns(session: number): void } | undefined;
 };
 
 export function watching(replica: Listeners, monotonicMs: () => number, marked: NonNullable<Watcher["marked"]>): Watcher {
@@ -16,11 +16,13 @@ export function watching(replica: Listeners, monotonicMs: () => number, marked: 
     started: (slot, session) => {
       replica.session?.started(slot, session);
       replica.attached?.started(slot, session);
+      replica.leadership?.concerns(session);
     },
     adopted: (slot, session) => replica.attached?.started(slot, session),
     stopped: (sequence, token, session, reason) => {
       replica.session?.stopped(sequence, token, reason);
       replica.attached?.stopped(sequence, token, session, reason);
+      replica.leadership?.concerns(session);
     },
     settled: (sequence, token) => {
       replica.session?.settled(sequence, token);

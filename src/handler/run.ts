@@ -190,6 +190,7 @@ export class AttemptSteps {
   }
 
   private unreached(stored: readonly StoredStep[]): string | undefined {
+    if (stored.length === 0) return undefined;
     const labels = stored.flatMap(({ kind, name }) => (kind === "sleep" || kind === "signal" ? [] : stepLabel(kind, name)));
     const skipped = labels.filter((label) => this.runtime?.used.has(label) !== true);
     const more = skipped.length > NAMED_MAX ? ` and ${skipped.length - NAMED_MAX} more` : "";

@@ -7,6 +7,7 @@ import type { AppliedBy } from "./past.ts";
 import { ByteReader, ByteWriter, utf8Text } from "../base/bytes.ts";
 import { checksum } from "../base/checksum.ts";
 import { assert, PawlError } from "../base/errors.ts";
+import type { HeldDefinition } from "./definition.ts";
 import { Kept } from "../base/kept.ts";
 import type { Parts } from "../base/parts.ts";
 import { limits } from "../limits.ts";
@@ -96,6 +97,9 @@ const EVENTS_KEPT_PER_ROW = 16;
 /** Jobs that are rebuilt together, each index in a loop of its own: their columns stay in the processor's cache meanwhile. */
 const REBUILD_ROWS = 4096;
 
+/** What a held definition takes in objects. */
+const HELD_BYTES = 1_024;
+
 export class State {
   readonly jobs: JobTable;
   readonly live: LiveTable;
@@ -160,6 +164,7 @@ export class State {
   readonly recentDeletions = new RecentDeletions();
   /** Of definitions, by number, read lately (definitionrows.ts). Memory of this process, not state. */
   readonly blocks = new Kept<number, Block>(limits.definitionBlocksKeptMaxBytes, ({ weight }) => weight);
+  readonly heldDefinitions = new Kept<number, HeldDefinition>(limits.heldDefinitionsMaxBytes, ({ stored }) => stored.length + HELD_BYTES);
 
   /** Hears of each archived job, once somebody has searched them. Memory of this process, not state. */
   endedWatcher: { wrote(jobId: string): void } | undefined = undefined;

@@ -3,6 +3,7 @@
 // it is applied atomically and can be retried as a whole. A batch waits for any earlier one with a job of the same concurrency key, so
 // that the jobs are created in order.
 
+import { ByteWriter, utf8Text } from "../base/bytes.ts";
 import { PawlError, type ErrorCode, type Outcome } from "../base/errors.ts";
 import { textOf } from "../client/caller.ts";
 import { isGatewayRefusal } from "../client/failure.ts";
@@ -10,7 +11,7 @@ import { TransportError, type TransportResponse } from "../client/transport.ts";
 import { limits } from "../limits.ts";
 import { libraryLimits } from "../limits/library.ts";
 import { hasCode, outageIn } from "./errors.ts";
-import { API, jobPath, parseObject, type ClusterLink } from "./link.ts";
+import { API, jobPath, parseObject, readJson, type ClusterLink } from "./link.ts";
 import { byteLength, JsonText } from "./payload.ts";
 import type { JobHandle } from "./types.ts";
 import { orderKeyOf } from "./fields.ts";
@@ -27,7 +28,8 @@ type Problem = {
   readonly outcome?: Outcome;
 };
 type Line = CreateReply & { readonly line?: number; readonly error?: Problem };
-type Entry = { readonly text: string; readonly isDelay: boolean; resolve(reply: CreateReply): void; reject(error: unknown): void };
+type JobLine = { readonly head: string; readonly payload: Uint8Array };
+type Entry = JobLine & { readonly isDelay: boolean; resolve(reply: CreateReply): void; reject(error: unknown): void };
 type Batch = {
   readonly number: number;
   readonly entries: Entry[];
@@ -43,42 +45,56 @@ type Batch = {
 /** Only jobs with the same query parameters can share a request. `shared` counts the requests in flight that have several jobs. */
 type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: number; shared: number; isScheduled: boolean };
 
+const LINE_END = "}\n";
+const NO_BYTES = new Uint8Array(0);
+const scratch = new ByteWriter(4_096, limits.bulkChunkMaxBytes);
+const KEEP = "?if_exists=keep&";
+
 class JobBatches {
   private readonly link: ClusterLink;
   private readonly jobsMax: number;
   private readonly lanes = new Map<string, Lane>();
   private readonly lastWithKey = new Map<string, Batch>();
   private made = 0;
+  private isStreaming = false;
 
   constructor(link: ClusterLink, jobsMax: number = limits.bulkChunkLinesMax) {
     this.link = link;
     this.jobsMax = jobsMax;
   }
 
-  async add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
-    const text = jobJson(job);
-    const bytes = byteLength(text) + 1;
-    const lane: Lane = this.lanes.get(query) ?? { query, waiting: [], inFlight: 0, shared: 0, isScheduled: false };
-    this.lanes.set(query, lane);
+  add(job: WireFields, query: string, repeatable: boolean): Promise<CreateReply> {
+    const { head, payload } = jobLine(job);
+    const bytes = byteLength(head) + payload.length + LINE_END.length;
+    const lane = this.lanes.get(query) ?? this.newLane(query);
     const key = orderKeyOf(job);
     const previous = key === undefined ? undefined : this.lastWithKey.get(key);
     const readMs = job[COUNTED_FROM];
     const isDelay = readMs !== undefined;
     const batch = this.batchIn(lane, bytes, previous?.number ?? 0, readMs);
     if (isDelay) batch.readMs = Math.min(batch.readMs ?? readMs, readMs);
-    const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ text, isDelay, resolve, reject }));
+    const reply = new Promise<CreateReply>((resolve, reject) => void batch.entries.push({ head, payload, isDelay, resolve, reject }));
     batch.bytes += bytes;
     batch.repeatable &&= repeatable;
     this.schedule(lane);
-    if (key === undefined || previous === batch) return await reply;
+    if (key === undefined) this.sendEarly(lane);
+    if (key === undefined || previous === batch) return reply;
     if (previous?.done !== undefined) batch.earlier.add(previous.done);
     batch.done ??= reply.then(() => undefined, obstacleIn);
     this.lastWithKey.set(key, batch);
-    try {
-      return await reply;
-    } finally {
-      if (this.lastWithKey.get(key) === batch) this.lastWithKey.delete(key);
-    }
+    return reply.finally(() => this.lastWithKey.get(key) === batch && this.lastWithKey.delete(key));
+  }
+
+  private newLane(query: string): Lane {
+    const lane = { query, waiting: [], inFlight: 0, shared: 0, isScheduled: false };
+    this.lanes.set(query, lane);
+    return lane;
+  }
+
+  /** The member works on the first jobs of a burst while the application adds the next. */
+  private sendEarly(lane: Lane): void {
+    const isEnough = lane.waiting.length > 1 || (lane.waiting[0] as Batch).entries.length >= libraryLimits.earlyBatchJobs;
+    if (isEnough && lane.inFlight < libraryLimits.batchesInFlightMax) void this.send(lane, lane.waiting.shift() as Batch);
   }
 
   /** A batch waits only for batches with lower numbers, so that two can't wait for each other. */
@@ -128,16 +144,23 @@ class JobBatches {
   private async request({ query }: Lane, { entries, readMs, repeatable }: Batch): Promise<(CreateReply | PawlError)[]> {
     const isMixed = readMs !== undefined && entries.some(({ isDelay }) => !isDelay);
     const headers = clockHeaders(readMs, isMixed ? entries.map(({ isDelay }) => Number(isDelay)).join("") : undefined);
-    if (entries.length === 1)
-      return [
-        await this.link.json({ method: "POST", path: `${API}/jobs${query}`, change: true, repeatable, headers, json: entries[0]?.text }),
-      ];
-    const lines = `${entries.map(({ text }) => text).join("\n")}\n`;
+    const lines = linesOf(entries);
+    // Only a batch can use a template. Over HTTP, that doesn't make up for its longer way.
+    if (entries.length === 1 && !(this.isStreaming && query.startsWith(KEEP))) {
+      const read = (response: TransportResponse): Promise<CreateReply> => readJson(this.noted(response));
+      const json = utf8Text(lines.subarray(0, -1));
+      return [await this.link.caller.run({ method: "POST", path: `${API}/jobs${query}`, change: true, repeatable, headers, json }, read)];
+    }
     return this.link.caller.run(
       { method: "POST", path: `${API}/jobs/batch${query}`, change: true, repeatable, headers, lines },
-      (response, maybeDone) => readReplies(response, entries.length, maybeDone),
+      (response, maybeDone) => readReplies(this.noted(response), entries.length, maybeDone),
       (replies) => !replies.some((reply) => reply instanceof PawlError),
     );
+  }
+
+  private noted(response: TransportResponse): TransportResponse {
+    this.isStreaming = response.isStreamed === true;
+    return response;
   }
 }
 
@@ -145,10 +168,20 @@ function obstacleIn(error: unknown): PawlError | undefined {
   return outageIn(error) ?? (isGatewayRefusal(error) ? error : undefined);
 }
 
-function jobJson(job: WireFields): string {
-  const { payload } = job;
-  if (!(payload instanceof JsonText)) return JSON.stringify(job);
-  return `${JSON.stringify({ ...job, payload: undefined }).slice(0, -1)},"payload":${payload.text}}`;
+/** The job's own fields come last, so that a member checks the others only once (api/job-input/templates.ts). */
+function jobLine({ payload, schedule_time, job_id, ...shared }: WireFields): JobLine {
+  const json = payload instanceof JsonText ? payload.bytes : undefined;
+  const text = JSON.stringify(Object.assign(shared, { schedule_time, job_id, payload: json ? undefined : payload }));
+  return { head: json ? `${text.slice(0, -1)},"payload":` : text.slice(0, -1), payload: json ?? NO_BYTES };
+}
+
+function linesOf(entries: readonly JobLine[]): Uint8Array {
+  for (const { head, payload } of entries) {
+    scratch.text(head);
+    scratch.raw(payload);
+    scratch.text(LINE_END);
+  }
+  return scratch.copy();
 }
 
 /** During an outage, fails all waiting batches but the newest. Otherwise the backlog, and each call's wait, would grow without limit. */
@@ -161,10 +194,12 @@ async function readReplies(
   count: number,
   maybeDone = false,
 ): Promise<(CreateReply | PawlError)[] | PawlError> {
-  const lines = (await textOf(response)).trimEnd().split("\n").map(parseObject) as Line[];
-  const replies = lines.filter(({ line }) => line !== undefined);
-  if (replies.length === count) return replies.map((reply) => (reply.error === undefined ? reply : errorOf(reply.error, maybeDone)));
-  const last = lines.at(-1);
+  const replies: (CreateReply | PawlError)[] = [];
+  let last: Line | undefined;
+  for (const text of (await textOf(response)).trimEnd().split("\n")) {
+    last = parseObject(text) as Line;
+    if (last.line !== undefined && replies.push(last.error === undefined ? last : errorOf(last.error, maybeDone)) === count) return replies;
+  }
   if (last?.error === undefined || last.line !== undefined) throw new TransportError("the response was cut off", true, undefined);
   return errorOf(last.error, replies.length > 0);
 }

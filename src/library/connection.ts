@@ -1,6 +1,7 @@
 // Builds the object that `connect` and `testPawl` return. The platform supplies the transport and the worker.
 
 import { parseOutboxReceipt } from "../base/derived-ids.ts";
+import { andThen, isPending } from "../base/eventually.ts";
 import { isObject } from "../base/values.ts";
 import { JobChanges, type CreateReply, type WireJob } from "./batches.ts";
 import { checkNames, checkNoMore, flagIn, hasCode, isBeingCancelled } from "./errors.ts";
@@ -47,6 +48,7 @@ export type LibraryPlatform = {
 
 type InOrder = <T>(job: unknown, key: JobKey | undefined, send: (id: string) => Promise<T>) => Promise<T>;
 
+const SUBMITTED: CreateReply = { status: "submitted" };
 /** A stack trace is costly, so after this many calls of `result()`, only a sample is checked. */
 const CHECKED_CALLS = 100;
 const MAY_NOT_END = "result() keeps waiting for an outbox row that was rolled back or refused; pass a timeout";
@@ -61,13 +63,13 @@ export function createConnection(
   const ordered = new OrderedCalls(link);
   const life = new Lifetime();
   const result = resultCall(link, outcomes, life);
-  const handleOf = (job: WireJob, reply: CreateReply): JobHandle => jobHandle(job, reply, result);
-  const keep = async (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
-    const reply = await (hasKey
-      ? keepOnceFree(link, changes, job)
-      : changes.keep(job, { isRepeatable: job["delivery"] !== "at_most_once" }));
+  const handleOf = (job: WireJob, reply: CreateReply): JobHandle => jobHandle(job.job_id, reply, result);
+  const keep = (job: WireJob, hasKey: boolean): Promise<JobHandle> => {
+    const { job_id: id } = job;
+    const handle = (reply: CreateReply): JobHandle => jobHandle(id, reply, result);
+    if (hasKey) return changes.keep(job).then(handle, (error: unknown) => keepOnceFree(link, changes, job, error).then(handle));
     // A job without a key has a random id. If that id already exists, an earlier attempt of this call created it, so the job is new.
-    return handleOf(job, hasKey ? reply : { status: "submitted" });
+    return changes.keep(job, { isRepeatable: job["delivery"] !== "at_most_once" }).then(() => handle(SUBMITTED));
   };
   const keepUnfinished = async (job: WireJob): Promise<JobHandle> => handleOf(job, await changes.keepUnfinished(job));
   const replace = async ({ job, parameters }: PreparedSet): Promise<JobHandle> => handleOf(job, await changes.replace(job, parameters));
@@ -118,15 +120,16 @@ export function createConnection(
 }
 
 /** Waits for up to `retryFor` if the key's cancelled attempt hasn't ended. */
-async function keepOnceFree({ system, options, caller }: ClusterLink, changes: JobChanges, job: WireJob): Promise<CreateReply> {
-  let untilMs: number | undefined;
-  for (let round = 0; ; round++) {
+async function keepOnceFree(link: ClusterLink, changes: JobChanges, job: WireJob, refusal: unknown): Promise<CreateReply> {
+  const { system, options, caller } = link;
+  const untilMs = system.monotonicMs() + (options.patienceMs ?? 0);
+  for (let round = 0, error = refusal; ; round++) {
+    if (!isBeingCancelled(error) || error.outcome === "unknown" || system.monotonicMs() >= untilMs) throw error;
+    await caller.pause(round);
     try {
       return await changes.keep(job);
-    } catch (error) {
-      untilMs ??= system.monotonicMs() + (options.patienceMs ?? 0);
-      if (!isBeingCancelled(error) || error.outcome === "unknown" || system.monotonicMs() >= untilMs) throw error;
-      await caller.pause(round);
+    } catch (next) {
+      error = next;
     }
   }
 }
@@ -136,15 +139,17 @@ type Creators = Readonly<Record<"keep" | "keepUnfinished", (job: WireJob, hasKey
 function enqueueCall(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, { keep, keepUnfinished }: Creators): Pawl["enqueue"] {
   const turns = new EnqueueTurns();
   const keepUnkeyed = (job: WireJob): Promise<JobHandle> => keep(job, false);
+  const keepKeyed = (job: WireJob): Promise<JobHandle> => keep(job, true);
+  const keepUnique = (job: WireJob): Promise<JobHandle> => keepUnfinished(job, true);
   return (job: JobDefinition, payload?: unknown, options: EnqueueOptions = {}, ...more: unknown[]) =>
     life.call(() =>
-      turns.run(orderingKey(job?.options, options), async (inTurn) => {
+      turns.run(orderingKey(job?.options, options), (inTurn) => {
         checkNoMore("enqueue", more);
-        const preparing = Promise.resolve(prepareJob(link, job, payload, options));
-        if (!isObject(options) || !("key" in options)) return await inTurn(keepUnkeyed)(await preparing);
-        const send = async (prepared: WireJob): Promise<JobHandle> =>
-          (isUnique(job.options, options) ? keepUnfinished : keep)(prepared, true);
-        return ordered.add("keep", idOf(link, job, options.key), preparing, inTurn(send));
+        const prepared = prepareJob(link, job, payload, options);
+        if (!isObject(options) || !("key" in options)) return Promise.resolve(andThen(prepared, inTurn(keepUnkeyed)));
+        const send = inTurn(isUnique(job.options, options) ? keepUnique : keepKeyed);
+        if (!isPending(prepared)) return ordered.addReady("keep", prepared.job_id, prepared, send);
+        return ordered.add("keep", idOf(link, job, options.key), Promise.resolve(prepared), send);
       }),
     );
 }
@@ -170,7 +175,7 @@ function queueInOrder(link: ClusterLink, life: Lifetime, ordered: OrderedCalls, 
   return queueHandle({ link, life, inOrder: (send) => life.call(() => ordered.add("other", id, id, send)) }, name);
 }
 
-function jobHandle({ job_id: id }: WireJob, { status, receipt }: CreateReply, result: Pawl["result"]): JobHandle {
+function jobHandle(id: string, { status, receipt }: CreateReply, result: Pawl["result"]): JobHandle {
   const handle: JobHandle = { id, status, result: (options) => result({ id, receipt }, options) };
   return receipt === undefined ? handle : { ...handle, receipt };
 }
@@ -236,7 +241,7 @@ class EnqueueTurns {
       return send(job);
     };
     // An invalid call sends nothing, but the next one must still wait for those before it.
-    return call(inTurn).finally(() => pass(earlier));
+    return Promise.try(call, inTurn).finally(() => pass(earlier));
   }
 }
 

@@ -24,15 +24,21 @@ export class Lifetime {
     if (this.isClosed) throw closedError();
   }
 
-  async call<T>(start: () => Promise<T>): Promise<T> {
-    this.checkOpen();
+  /** It isn't an async function, which would keep the call's payload alive until the reply. */
+  call<T>(start: () => Promise<T>): Promise<T> {
+    if (this.isClosed) return Promise.reject(closedError());
     this.openCalls++;
-    try {
-      return await start();
-    } finally {
-      if (--this.openCalls === 0) for (const resolve of this.waitingForCalls.splice(0)) resolve();
-    }
+    return Promise.try(start).then(this.succeeded, this.failed);
   }
+
+  private readonly succeeded = <T>(value: T): T => {
+    if (--this.openCalls === 0) for (const resolve of this.waitingForCalls.splice(0)) resolve();
+    return value;
+  };
+
+  private readonly failed = (error: unknown): never => {
+    throw this.succeeded(error);
+  };
 
   /** Runs a worker or a sender, which stops on `signal` or on `close()`. */
   async serve<T>(signal: AbortSignal | undefined, start: (stop: AbortSignal) => Promise<T>): Promise<T> {

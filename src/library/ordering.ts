@@ -16,6 +16,7 @@ export class OrderedCalls {
   private readonly link: ClusterLink;
   private readonly queues = new Map<string, Step[]>();
   private admitted: Promise<unknown> = Promise.resolve();
+  private unadmitted = 0;
 
   constructor(link: ClusterLink) {
     this.link = link;
@@ -26,11 +27,27 @@ export class OrderedCalls {
     return new Promise((resolve, reject) => {
       const call = preparing.then((prepared): Call => ({ send: () => send(prepared), resolve, reject }), reject);
       const known = id.catch(reject);
+      this.unadmitted++;
       this.admitted = this.admitted.then(async () => {
         const jobId = await known;
+        this.unadmitted--;
         if (jobId !== undefined) this.push(jobId, kind, call);
       });
     });
+  }
+
+  /** As `add`, for a call that is ready. It is sent at once, unless an earlier call may have the same id. */
+  addReady<T, Reply>(kind: Kind, id: string, prepared: T, send: (prepared: T) => Promise<Reply>): Promise<Reply> {
+    if (this.unadmitted > 0 || this.queues.has(id)) return this.add(kind, Promise.resolve(id), Promise.resolve(prepared), send);
+    const queue: Step[] = [];
+    this.queues.set(id, queue);
+    const sent = send(prepared);
+    const goOn = (outage?: PawlError): unknown => (queue.length === 0 ? this.queues.delete(id) : this.drain(id, queue, outage));
+    sent.then(
+      () => goOn(),
+      (error: unknown) => goOn(outageIn(error)),
+    );
+    return sent;
   }
 
   private push(id: string, kind: Kind, call: Promise<Call | void>): void {
@@ -42,9 +59,8 @@ export class OrderedCalls {
     else queue.push({ kind, calls: [call], newestAtMs });
   }
 
-  private async drain(id: string, queue: Step[]): Promise<void> {
+  private async drain(id: string, queue: Step[], outage?: PawlError): Promise<void> {
     this.queues.set(id, queue);
-    let outage: PawlError | undefined;
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       const calls: Call[] = [];
       for (const preparing of step.calls) {

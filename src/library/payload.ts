@@ -1,6 +1,7 @@
 // Validates payloads. A schema always sees the payload after a JSON round trip, so a payload that is valid at `enqueue` is also valid in
 // the worker.
 
+import { smallBytes, utf8Text } from "../base/bytes.ts";
 import { PawlError } from "../base/errors.ts";
 import { andThen, type Eventually } from "../base/eventually.ts";
 import { limits } from "../limits.ts";
@@ -12,22 +13,25 @@ import { orElse } from "../base/values.ts";
 
 const ISSUES_SHOWN = 5;
 const PLAIN_DEPTH_MAX = 16;
+/** Memory of its own would cost a shorter text more than encoding it. */
+const SHORT_CHARS = 4_096;
 const encoder = new TextEncoder();
 
 export function byteLength(text: string): number {
   return globalThis.Buffer?.byteLength(text) ?? encoder.encode(text).length;
 }
 
-/** A payload that is serialized already. A batch sends its text as it is. */
+/** A payload that is serialized already. It waits for its reply outside V8's heap, where the garbage collector would copy it. */
 export class JsonText {
-  readonly text: string;
+  readonly bytes: Uint8Array;
 
   constructor(text: string) {
-    this.text = text;
+    const ascii = text.length <= SHORT_CHARS ? smallBytes(text.length) : undefined;
+    this.bytes = ascii !== undefined && encoder.encodeInto(text, ascii).read === text.length ? ascii : encoder.encode(text);
   }
 
   toJSON(): unknown {
-    return JSON.parse(this.text);
+    return JSON.parse(utf8Text(this.bytes));
   }
 }
 
@@ -42,7 +46,8 @@ export function checkedPayload({ options: { input } }: JobDefinition, payload: u
   const isPlain = payload === undefined || isPlainData(payload, PLAIN_DEPTH_MAX);
   if (!isPlain) checkJson(payload, field, input !== undefined, []);
   const text = JSON.stringify(payload ?? null);
-  const bytes = byteLength(text);
+  const json = new JsonText(text);
+  const bytes = json.bytes.length;
   if (bytes > limits.payloadMaxBytes) {
     const size = `${bytes} bytes as JSON, but the limit is ${limits.payloadMaxBytes}`;
     throw new PawlError("too_large", `${field}: ${size}; store the data elsewhere and pass its id`, { field });
@@ -50,7 +55,7 @@ export function checkedPayload({ options: { input } }: JobDefinition, payload: u
   return andThen(input && validated(input, JSON.parse(text)), (verdict) => {
     if (verdict?.issues !== undefined) throw refusalOf(verdict, field);
     const checked = input && verdict && !isPlain ? checkReadBack(input, payload, verdict.value, field) : undefined;
-    return andThen(checked, () => (text === "null" ? undefined : new JsonText(text)));
+    return andThen(checked, () => (text === "null" ? undefined : json));
   });
 }
 

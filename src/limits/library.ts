@@ -6,6 +6,8 @@ export const libraryLimits = {
   socketsPerServerMax: 64,
   /** How many batches can be in flight at once. While one with several jobs is, the next is sent only once it is full. */
   batchesInFlightMax: 4,
+  /** A batch with so many jobs leaves without waiting for the end of the turn. */
+  earlyBatchJobs: 32,
   /** `enqueueMany` sends this many jobs before it checks for failures. */
   sliceJobs: 4_096,
   /** If the application updates the same job key faster than the cluster responds, the requests for that key are spaced this far apart. */
@@ -36,6 +38,8 @@ export const libraryLimits = {
   keepOpenMs: 500,
   keepOpenStreak: 8,
   keepOpenAttemptsMax: 3,
+  /** How long a busy worker's call stands. A member that hangs is noticed only after that. */
+  standMs: 1_000,
   /** A job type is light if enough of its attempts ended in the last window, and their mean duration and processor time were this low. */
   lightWindowMs: 1_000,
   lightCountMin: 5,

@@ -32,6 +32,9 @@ export const listLimits = {
    * first.
    */
   bulkSmallLinesMax: 4_096,
+  /** How many checked definitions a node keeps for one caller, and how long a line may be before its payload to have one. */
+  templatesMax: 256,
+  templateMaxBytes: 2 * KIB,
   /** Once a namespace's unfinished jobs use this many different job types, a request can't add a new type with `declare_type`. */
   declaredTypesMax: 1_024,
   /** How long to wait for a client that has stopped sending, and how long for a client that has stopped reading. */

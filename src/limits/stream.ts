@@ -5,8 +5,9 @@ export const streamLimits = {
   requestsBeforeUpgrade: 8,
   /** How long it stays with HTTP after an upgrade has failed. */
   upgradePauseMs: 60_000,
-  /** Larger bodies go over HTTP, where they hold up no other request. */
+  /** Larger bodies would hold up other requests. They go over HTTP, except for batches of jobs, which have a second stream. */
   bodyMaxBytes: 65_536,
+  batchMaxBytes: 262_144,
   /** How many requests can be open on one stream. The library sends any more over HTTP. */
   requestsMax: 256,
   /** The library closes an unused stream after this long, well before the member does. */

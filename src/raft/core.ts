@@ -72,6 +72,10 @@ export class Core {
   /** A commit that nothing else would tell is told from here on; whether one waits for that. */
   commitWaitsUntilMs = Number.NEGATIVE_INFINITY;
   commitUntold = false;
+  /** When a resting follower gets what has been withheld from it. */
+  withheldUntilMs = Number.POSITIVE_INFINITY;
+  /** The follower that acknowledged the newest entries first. */
+  eager: NodeId | undefined;
   heartbeatDueMs = 0;
   private readonly quiet = new Quiet();
   /** By how much longer than usual silence means nothing now (quiet.ts). */

@@ -22,6 +22,9 @@ export class Progress {
   probing = false;
   /** The highest commit that appends on the way or received have told. */
   sentCommit = 0;
+  /** Until then it may be sent less (replication.ts A6), unless somebody waits on it. */
+  restsUntilMs = Number.NEGATIVE_INFINITY;
+  awaitedUntilMs = Number.NEGATIVE_INFINITY;
   heardAtMs: number;
   /** The newest heartbeat round that it answered. */
   answeredRound = 0;

@@ -15,7 +15,7 @@ import { onPreVote, onPreVoteReply, onVote, onVoteReply } from "./elections.ts";
 import { beat, heartbeatReply, onHeartbeat, onHeartbeatReply, readAtLeader } from "./heartbeats.ts";
 import { isPlausible } from "./plausible.ts";
 import { reachedByQuorum } from "./quorum.ts";
-import { advanceCommit, appendAsLeader, onAppend, onAppendReply, replicate, revive } from "./replication.ts";
+import { advanceCommit, appendAsLeader, hurry, onAppend, onAppendReply, replicate, revive } from "./replication.ts";
 import type { ChangeRefusal, Circle, Entry, LogWrite, MembershipAt, MembershipTarget, Message, NodeId } from "./types.ts";
 import type { RaftOptions, RaftStatus, Ready, Refusal, Restored } from "./types.ts";
 
@@ -55,6 +55,7 @@ export class Raft {
       core.quorumSinceMs = core.nowMs;
     }
     if (core.commitUntold && core.nowMs >= core.commitWaitsUntilMs) core.appendsDue = true;
+    if (core.nowMs >= core.withheldUntilMs) core.appendsDue = true;
     if (core.transferTo !== undefined && core.nowMs >= core.transferDeadlineMs) onTransferTimeout(core);
     if (core.role !== "leader") return;
     if (core.nowMs >= core.heartbeatDueMs) {
@@ -298,6 +299,16 @@ export class Raft {
   transfer(to: NodeId, nowMs: number): void {
     this.core.at(nowMs);
     startTransfer(this.core, to);
+    this.hurry(to);
+  }
+
+  /** Somebody waits on this follower, or on any of them, for what is committed now and until `untilMs`. */
+  hurry(follower?: NodeId, untilMs = Number.NEGATIVE_INFINITY): void {
+    hurry(this.core, follower, untilMs);
+  }
+
+  get commit(): number {
+    return this.core.commit;
   }
 
   /** Ceases to lead, for a watchdog that knows better; the term stays. */
@@ -387,7 +398,7 @@ export class Raft {
     const transferMs = core.transferTo === undefined ? Number.POSITIVE_INFINITY : core.transferDeadlineMs;
     const commitMs = core.commitUntold ? core.commitWaitsUntilMs : Number.POSITIVE_INFINITY;
     // The quorum is looked at with a heartbeat: one comes soon enough.
-    return Math.min(core.heartbeatDueMs, transferMs, commitMs);
+    return Math.min(core.heartbeatDueMs, transferMs, commitMs, core.withheldUntilMs);
   }
 
   status(): RaftStatus {

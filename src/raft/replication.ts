@@ -4,6 +4,8 @@
 // (A3) A leader commits by counting durable copies of an entry of its own term, per voter set; its own copy counts when durable too.
 // (A4) Appends leave at once, beside the own disk's write; acknowledgements wait for it.
 // (A5) A commit alone may wait a moment for the next entries, where the caller expects some: it then costs no message, and no answer.
+// (A6) A follower on which nobody waits learns of commits only every `batchMs`, so it applies them in batches. Of three voters, the one
+//      that didn't make the last commit also gets its entries only then. It takes over when it answers first.
 
 import { assert } from "../base/errors.ts";
 import type { Core } from "./core.ts";
@@ -31,7 +33,28 @@ export function appendAsLeader(core: Core, kind: EntryKind, data: Uint8Array): E
 export function replicate(core: Core): void {
   core.appendsDue = false;
   core.commitUntold = false;
+  core.withheldUntilMs = Number.POSITIVE_INFINITY;
   for (const peer of core.peers) replicateTo(core, peer);
+}
+
+/** (A6) */
+function isResting(core: Core, peer: Progress): boolean {
+  if (core.nowMs >= peer.restsUntilMs || core.nowMs < peer.awaitedUntilMs || peer.state !== "replicate") return false;
+  return core.transferTo === undefined && core.voters.length === 1 && core.memberships.latest.index <= core.commit;
+}
+
+function isSpare({ eager, otherVoters }: Core, { id }: Progress): boolean {
+  return otherVoters.length === 2 && eager !== undefined && eager !== id && otherVoters.includes(id) && otherVoters.includes(eager);
+}
+
+/** Sends the peer, or all peers, what has been withheld, and withholds nothing until `untilMs`. */
+export function hurry(core: Core, id: NodeId | undefined, untilMs: number): void {
+  for (const peer of core.peers) {
+    if (id !== undefined && peer.id !== id) continue;
+    peer.restsUntilMs = Number.NEGATIVE_INFINITY;
+    peer.awaitedUntilMs = Math.max(peer.awaitedUntilMs, untilMs);
+  }
+  if (core.role === "leader" && core.withheldUntilMs !== Number.POSITIVE_INFINITY) core.appendsDue = true;
 }
 
 function replicateTo(core: Core, peer: Progress): void {
@@ -41,17 +64,26 @@ function replicateTo(core: Core, peer: Progress): void {
   }
   if (peer.state !== "replicate") return;
   const windowMax = core.options.appendsInFlightMax;
-  while (peer.next <= core.log.lastIndex && peer.inFlightCount < windowMax) {
-    if (!sendAppend(core, peer, true)) return;
+  const rests = isResting(core, peer);
+  const { next, sentCommit } = peer;
+  while (peer.next <= core.log.lastIndex && peer.inFlightCount < windowMax && !(rests && isSpare(core, peer))) {
+    if (!sendAppend(core, peer, true, rests ? sentCommit : core.commit)) return;
   }
-  const tellable = Math.min(core.commit, peer.next - 1);
-  if (peer.inFlightCount >= windowMax || tellable <= peer.sentCommit) return;
-  if (core.nowMs < core.commitWaitsUntilMs) core.commitUntold = true;
-  else sendAppend(core, peer, false);
+  const isUntold = Math.min(core.commit, peer.next - 1) > peer.sentCommit;
+  if (rests) {
+    if (isUntold || peer.next <= core.log.lastIndex) core.withheldUntilMs = Math.min(core.withheldUntilMs, peer.restsUntilMs);
+    return;
+  }
+  if (isUntold && peer.inFlightCount < windowMax) {
+    if (core.nowMs < core.commitWaitsUntilMs) core.commitUntold = true;
+    else sendAppend(core, peer, false);
+  }
+  const hasHadBatch = peer.sentCommit > sentCommit || (peer.next > next && isSpare(core, peer));
+  if (hasHadBatch) peer.restsUntilMs = core.nowMs + (core.options.batchMs ?? 0);
 }
 
 /** False when what comes before `next` is gone from the log: then only a snapshot helps. */
-function sendAppend(core: Core, peer: Progress, withEntries: boolean): boolean {
+function sendAppend(core: Core, peer: Progress, withEntries: boolean, commit = core.commit): boolean {
   const prevIndex = peer.next - 1;
   const prevTerm = core.log.term(prevIndex);
   if (prevTerm === undefined || peer.next < core.log.firstIndex) {
@@ -63,8 +95,8 @@ function sendAppend(core: Core, peer: Progress, withEntries: boolean): boolean {
   const some = withEntries && peer.next <= last;
   const entries = some ? core.log.slice(peer.next, last, core.options.appendMaxBytes) : NOTHING;
   const sentLast = prevIndex + entries.length;
-  core.send(peer.id, { kind: "append", term: core.term, prevIndex, prevTerm, entries, commit: core.commit });
-  peer.sentCommit = Math.max(peer.sentCommit, Math.min(core.commit, sentLast));
+  core.send(peer.id, { kind: "append", term: core.term, prevIndex, prevTerm, entries, commit });
+  peer.sentCommit = Math.max(peer.sentCommit, Math.min(commit, sentLast));
   peer.sent(sentLast);
   return true;
 }
@@ -84,6 +116,7 @@ export function revive(core: Core, peer: Progress, message: HeartbeatReply): voi
 }
 
 function acknowledged(core: Core, peer: Progress, match: number): void {
+  if (match > core.commit && !peer.learner && core.peers.every((other) => other.learner || other.match < match)) core.eager = peer.id;
   if (peer.acknowledged(match, core.log.firstIndex - 1)) advanceCommit(core);
   core.appendsDue = true;
 }

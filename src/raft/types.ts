@@ -49,6 +49,8 @@ export type RaftOptions = {
   /** A follower starts to campaign after a uniformly drawn [electionTimeoutMs, 2 * electionTimeoutMs) of silence. */
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
+  /** How long a follower on which nobody waits may be kept behind (replication.ts A6). By default it never is. */
+  readonly batchMs?: number;
   readonly appendsInFlightMax: number;
   readonly appendMaxBytes: number;
   readonly uncommittedMaxBytes: number;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { parseBody } from "../../src/api/json.ts";
 import { validReport } from "../../src/api/workers/reports.ts";
 import { validResults } from "../../src/api/workers/websockets.ts";
-import { reportFields } from "../../src/api/workers/take-route.ts";
+import { reportFields } from "../../src/api/workers/take-schemas.ts";
 import type { TakeBody } from "../../src/api/workers/take-schemas.ts";
 import { callFrom } from "../../src/api/workers/take-wire.ts";
 import { admin } from "../../src/api/access/authentication.ts";

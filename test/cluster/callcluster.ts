@@ -8,8 +8,9 @@ import type { ClassSpec } from "../../src/definition/spec.ts";
 import { LeaderDesk } from "../../src/dispatch/desk.ts";
 import type { LeaderMessage, Refused, WorkerMessage } from "../../src/dispatch/messages.ts";
 import { ignoring } from "../../src/jobs/state.ts";
+import { liveState } from "../../src/jobs/tables/livetable.ts";
 import type { Change } from "../../src/jobs/views.ts";
-import type { CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
+import type { CallResult, CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
 import { at, Machine, NOON, spec } from "../jobs/machine.ts";
 
 export const offer = { types: ["noop"], namespaces: [], version: "http", cpuMilli: 0, memoryMib: 0 };
@@ -26,6 +27,7 @@ export class Cluster {
   isLeaderHeard = true;
   isLogMoving = true;
   readonly sent: WorkerMessage[] = [];
+  readonly interim: Extract<CallVerdict, { kind: "taken" }>[] = [];
   private readonly verdicts = new Map<number, CallVerdict>();
   private readonly mail: (() => void)[] = [];
   private lastId = 0;
@@ -72,7 +74,7 @@ export class Cluster {
         behindMs: () => this.behindMs,
         toLeader,
         submit: (change, _, answer) => (this.refusal ? answer(this.refusal) : void this.submitted.push([change, answer])),
-        reply: (reply) => void this.verdicts.set(reply.id, reply),
+        reply: (reply) => void (reply.kind === "taken" && reply.isInterim ? this.interim.push(reply) : this.verdicts.set(reply.id, reply)),
       },
     );
   }
@@ -116,6 +118,11 @@ export class Cluster {
     return this.verdicts.get(this.lastId);
   }
 
+  /** Sends more results to the call that was opened last. */
+  addResults(...results: CallResult[]): void {
+    this.members[0].receive({ kind: "results", id: this.lastId, results });
+  }
+
   hangUp(): void {
     this.members[0].receive({ kind: "hang_up", id: this.lastId });
   }
@@ -129,6 +136,10 @@ export class Cluster {
     this.machine.create(jobId, spec(at(NOON), policy), NOON);
     this.machine.fire(jobId, 0, this.session);
     return this.machine.state.tokenCounter;
+  }
+
+  cancel(jobId: string): void {
+    this.machine.state.live.state[this.machine.only(jobId)] = liveState.cancelling;
   }
 
   stateOf(jobId: string): string {

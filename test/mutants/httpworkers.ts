@@ -5,6 +5,8 @@ import { mutant, type Mutant } from "./mutant.ts";
 const killer = "test/cluster/httpworkers.test.ts";
 const calls = "src/cluster/workers/http.ts";
 const assignments = "src/cluster/workers/assignments.ts";
+const openCall = "src/cluster/workers/open-call.ts";
+const standingTest = "test/cluster/standing-calls.test.ts";
 const attachTest = "test/jobs/attach.test.ts";
 const applyNodes = "src/jobs/apply/applynodes.ts";
 
@@ -14,7 +16,19 @@ export const httpWorkers: readonly Mutant[] = [
     file: calls, find: "if (!isStored || !hasLease(caller, nowMs))", put: "if (!hasLease(caller, nowMs))",
   }),
   mutant("H6f", "a call that is kept open confirms a result before the log has it", killer, {
-    file: calls, find: "if (isStored && call.keepsOpen)", put: "if (call.keepsOpen)",
+    file: calls, find: "if (isStored && call.keepsOpen &&", put: "if (call.keepsOpen &&",
+  }),
+  mutant("H6f", "a standing call confirms a later result before the log has it", standingTest, {
+    file: calls, find: "if (!assignments.report(result, clocks, request) &&", put: "if (assignments.report(result, clocks, request) &&",
+  }),
+  mutant("H6f", "a standing call confirms the result of an attempt that its member doesn't know", standingTest, {
+    file: openCall, find: "if (result.token <= Math.max(this.highest, this.newest))", put: "",
+  }),
+  mutant("H6i", "a standing call that its worker has left ends an attempt as never started", standingTest, {
+    file: openCall, find: "    this.doubtUpTo = Number.POSITIVE_INFINITY;", put: "",
+  }),
+  mutant("H6e", "a standing call outlasts its wait, and renews the lease of a worker that has hung", standingTest, {
+    file: calls, find: "&& !isOver && !isFull", put: "&& !isFull",
   }),
   mutant("H6c", "a response that overtakes another makes the worker skip an attempt", killer, {
     file: calls, find: "handOut(call,", put: "handOut({ ...call, newest: Math.max(call.newest, call.covered) },",
@@ -38,7 +52,7 @@ export const httpWorkers: readonly Mutant[] = [
     file: calls, find: "if (call.highest > 0 && row", put: "if (call.highest < 0 && row",
   }),
   mutant("H6m", "a silent HTTP worker's running attempts are taken back", killer, {
-    file: calls, find: "Math.max(caller.newest, starts?.tokens.at(-1) ?? 0)", put: "caller.newest",
+    file: calls, find: "Math.max(caller.newest, newest)", put: "caller.newest",
   }),
   mutant("H6i", "an HTTP worker gets an attempt that is cancelled already", killer, {
     file: assignments, find: "this.isCancelling(assigned) ? undefined : pinned(state, assigned.slot)", put: "pinned(state, assigned.slot)",

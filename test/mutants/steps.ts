@@ -32,13 +32,13 @@ export const steps: readonly Mutant[] = [
     file: storing, find: " || live.token[slot] !== token", put: "",
   }),
   mutant("H30a", "a worker is told that a refused step is stored", "test/cluster/step-verdicts.test.ts", {
-    file: "src/cluster/workers/assignments.ts", find: "stepsReply.refused ?? []", put: "[]",
+    file: "src/cluster/workers/open-call.ts", find: "reply.refused ?? []", put: "[]",
   }),
   mutant("H30b", "a step is confirmed before it is committed", simulator, {
     file: calls, find: 'call.stepsReply = "pending";', put: "call.stepsReply = {} as ChangeReply;",
   }),
   mutant("H30b", "a step is confirmed because its session has ended", member, {
-    file: "src/cluster/workers/assignments.ts", find: "steps.map(() => worded(OUTDATED))", put: 'steps.map(() => "stored")',
+    file: "src/cluster/workers/open-call.ts", find: "steps.map(() => worded(OUTDATED))", put: 'steps.map(() => "stored")',
   }),
   mutant("H30b", "a store with an unknown outcome counts as refused", member, {
     file: calls, find: "if (call.stepsReply instanceof PawlError)", put: "if (false)",
@@ -50,7 +50,7 @@ export const steps: readonly Mutant[] = [
     file: counts, find: "state.steps.stepsOf(log)", put: "state.steps.stepsOf({ ...log, pages: 0 })",
   }),
   mutant("H30c", "a result overtakes the steps in its call", member, {
-    file: calls, find: "!isStored && endsWithStep(call)", put: "false",
+    file: calls, find: "!isStored && call.endsWithStep", put: "false",
   }),
   mutant("H30c", "a run with steps starts on a worker that ignores them", planner, {
     file: admission, find: " || (live.needsSteps(slot) && !supportsSteps(node))", put: "",

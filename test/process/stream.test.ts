@@ -2,19 +2,20 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import WebSocket from "ws";
+import type { TakeAnswer } from "../../src/client/take.ts";
 import { connect, defineJob, defineWorkflow, type PawlConnection } from "../../src/library/index.ts";
 import { streamLimits } from "../../src/limits/stream.ts";
-import { readStreamMessage, STREAM_PATH, streamMessage } from "../../src/protocol/stream.ts";
+import { MORE, readStreamMessage, STANDING_HEADER, STREAM_PATH, streamMessage } from "../../src/protocol/stream.ts";
 import { underLoad } from "../support/load.ts";
 import { gauge, layOut, root, TOKEN, until, type RealNode } from "../support/processes.ts";
 import { Tap } from "../support/tap.ts";
 
-const { requestsBeforeUpgrade, requestsMax, bodyMaxBytes } = streamLimits;
+const { requestsBeforeUpgrade, requestsMax, bodyMaxBytes, batchMaxBytes } = streamLimits;
 const logger = { warn: (): void => undefined };
 const double = defineJob("double", { run: (value: number) => 2 * value });
 const LATER = JSON.stringify({ job_type: "noop", schedule_time: "2040-01-01T00:00:00Z" });
@@ -68,8 +69,42 @@ async function checkLoneCaller(t: TestContext, node: RealNode): Promise<void> {
     [run, ...(await Promise.all([1, 2, 3].map((n) => pawl.enqueue(double, n))))].map((job) => job.result()),
   );
   assert.deepEqual([results, tap.posts - posts, tap.upgrades], [[3, 2, 4, 6], 0, 1]);
-  await pawl.enqueue(defineJob<string>("large"), "x".repeat(bodyMaxBytes), { in: "1h" });
+  const large = (): Promise<unknown> => pawl.enqueue(defineJob<string>("large"), "x".repeat(bodyMaxBytes), { in: "1h" });
+  await large();
   assert.equal(tap.posts - posts, 1);
+  await warmUp(pawl, tap, () => Promise.all([large(), large()]));
+  assert.equal(tap.upgrades, 2, "large batches get a stream of their own");
+}
+
+/** Opens a call that stands for long, and returns the member's messages about it. */
+async function stand(stream: RawStream, type: string): Promise<() => Promise<[unknown, TakeAnswer]>> {
+  const take = { instance: "abcdefgh", types: [type], slots: 10 };
+  assert.equal((await stream.ask(`/api/v1/workers/${type}/take`, JSON.stringify(take)))[0], 200);
+  const messages = on(stream.socket, "message");
+  stream.send(`/api/v1/workers/${type}/take`, JSON.stringify({ ...take, wait: "30s" }), { [STANDING_HEADER]: "1" });
+  return async () => {
+    const { head, body } = readStreamMessage(((await messages.next()).value as [Buffer])[0]) ?? assert.fail();
+    return [head[1], JSON.parse(body.toString()) as TakeAnswer];
+  };
+}
+
+async function checkStanding(t: TestContext, node: RealNode, token: string, revoke: () => Promise<unknown>): Promise<void> {
+  await using pawl = connect({ servers: node.api, token: TOKEN, logger });
+  const stream = new RawStream(t, node, { authorization: `Bearer ${token}` });
+  const next = await stand(stream, "standing");
+  const first = await pawl.enqueue(defineJob<number, string>("standing"), 1);
+  const [kind, { attempts }] = await next();
+  const { token: attempt } = attempts[0] ?? assert.fail();
+  assert.equal(kind, MORE);
+  for (const body of ["{", '{"results":[{"token":"x"}]}', JSON.stringify({ results: [{ token: attempt, result: "ok", output: "hi" }] })]) {
+    stream.socket.send(streamMessage([2, MORE], body));
+  }
+  assert.equal(await first.result(), "ok");
+  await pawl.enqueue(defineJob<number>("standing"), 2);
+  const [, second] = await next();
+  assert.deepEqual([second.attempts.map(({ payload }) => payload), second.confirmed], [[2], [attempt]]);
+  await revoke();
+  assert.equal((await next())[0], 503);
 }
 
 async function checkScript(t: TestContext, node: RealNode): Promise<void> {
@@ -113,7 +148,7 @@ async function checkBounds(t: TestContext, node: RealNode): Promise<void> {
   for (const offend of [
     (stream: RawStream) => stream.socket.send("nonsense"),
     (stream: RawStream) => stream.socket.send('[1,"/api/v1/jobs",{"a":1}]\n{}'),
-    (stream: RawStream) => stream.send("/api/v1/jobs", " ".repeat(2 * bodyMaxBytes)),
+    (stream: RawStream) => stream.send("/api/v1/jobs", " ".repeat(2 * batchMaxBytes)),
     (stream: RawStream) => Array.from({ length: 2 * requestsMax }, () => stream.send("/api/v1/results", wait)),
   ]) {
     const stream = new RawStream(t, node);
@@ -151,7 +186,9 @@ test("a stream to one node", async (t) => {
   node.start();
   await node.ready();
   await t.test("a member cuts off a reader that stops reading", (sub) => checkStalledReader(sub, node));
-  await t.test("it carries enqueues, starts, steps, signals and results, but no large request", (sub) => checkLoneCaller(sub, node));
+  await t.test("it carries enqueues, starts, steps, signals and results, and large batches beside them", (sub) =>
+    checkLoneCaller(sub, node),
+  );
   await t.test("it keeps no script alive", (sub) => checkScript(sub, node));
   await t.test("its responses are those of HTTP", (sub) => checkSameResponses(sub, node));
   await t.test("strangers and browsers get none, and one that breaks a bound is cut", (sub) => checkBounds(sub, node));
@@ -166,6 +203,19 @@ test("a stream to one node", async (t) => {
     const closed = once(stream.socket, "close");
     assert.equal((await stream.ask("/api/v1/jobs", LATER))[0], 401);
     await closed;
+  });
+
+  await t.test("a standing call pushes starts, takes results, passes over bad ones, and ends with its token", async (sub) => {
+    const { token } = await client.tokens.add({ name: "worker", grants: ["worker:run@default"] });
+    await checkStanding(sub, node, token, () => client.tokens.remove("worker"));
+  });
+
+  await t.test("the parts of a standing call count against the token's rate", async (sub) => {
+    const { token } = await client.tokens.add({ name: "slow-worker", grants: ["worker:run@default"], rate: 5 });
+    const stream = new RawStream(sub, node, { authorization: `Bearer ${token}` });
+    const next = await stand(stream, "limited");
+    for (let left = 100; left > 0; left--) stream.socket.send(streamMessage([2, MORE], '{"results":[]}'));
+    assert.equal((await next())[0], 429);
   });
 
   await t.test("each request counts against the token's rate", async (sub) => {

@@ -40,6 +40,7 @@ class RandomRun {
       logCacheMaxBytes: small ? 50 : 1 << 20,
       uncommittedMaxBytes: 200,
       appendsInFlightMax: 1 + (seed % 3),
+      batchMs: seed % 2 === 0 ? 20 : 0,
     };
     this.cluster = new SimCluster(founders, seed, options, this.ids.slice(voters + learners));
     this.random = this.cluster.random;

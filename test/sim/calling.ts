@@ -1,10 +1,19 @@
 // Simulated HTTP workers that follow docs/http-workers.md. They may be killed, go silent or leave. Each request goes to a random member.
 // Messages are dropped, duplicated, delayed and reordered. The invariant checker is told whenever an attempt starts.
+// Some of their calls stand. Those have a stream, which keeps its messages in order, and can be cut after any of them.
 
 import { resultOutcome } from "../../src/jobs/items.ts";
 import { splitWarned } from "../../src/jobs/warnings.ts";
 import { limits } from "../../src/limits.ts";
-import type { CallingWorker, CallResult, CallStep, CallVerdict, StepVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
+import type {
+  CallingWorker,
+  CallMessage,
+  CallResult,
+  CallStep,
+  CallVerdict,
+  StepVerdict,
+  TakeCall,
+} from "../../src/worker/remote/calls.ts";
 import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
@@ -22,9 +31,12 @@ const RESEND_STEP_MS = 300;
 const OLDER_WORKER = "h1";
 const WAIT_MS = 1_500;
 const KEEP_OPEN_MS = 500;
+const STAND_MS = 1_000;
 const GIVE_UP_MS = WAIT_MS + 2_000;
 
 type Deliver = (call: TakeCall, answered: (verdict: CallVerdict) => void) => void;
+type SimStream = { send(results: readonly CallResult[]): void; cut(): void };
+type Stand = (call: TakeCall, answered: (verdict: CallVerdict) => void) => SimStream;
 
 class HttpWorkerProcess {
   about: CallingWorker;
@@ -35,13 +47,16 @@ class HttpWorkerProcess {
   private readonly running = new Map<number, number>();
   private readonly around: WorkerSimContext;
   private readonly deliver: Deliver;
+  private readonly stand: Stand;
+  private stream: SimStream | undefined;
   private readonly unstored = new Map<CallStep, (verdict: StepVerdict) => void>();
   private newest = 0;
 
-  constructor(node: string, around: WorkerSimContext, deliver: Deliver) {
+  constructor(node: string, around: WorkerSimContext, deliver: Deliver, stand: Stand) {
     const { world } = around;
     this.around = around;
     this.deliver = deliver;
+    this.stand = stand;
     this.process = new Process(0, world.nowMs);
     this.about = { node, birth: 1 + Math.floor(world.random() * 2 ** 40), slots: SLOTS, tags: [], offer, lostAfterMs: 15_000 };
     const started: WorkerSimContext["started"] = (seen) => {
@@ -103,18 +118,33 @@ class HttpWorkerProcess {
     const { world } = this.around;
     let isOpen = true;
     const next = (afterMs: number): void => {
-      if (isOpen) world.at(afterMs, () => this.poll(), this.process);
+      if (!isOpen) return;
+      this.stream?.cut();
+      this.stream = undefined;
+      world.at(afterMs, () => this.poll(), this.process);
       isOpen = false;
     };
     world.at(GIVE_UP_MS, () => next(0), this.process);
-    this.call(WAIT_MS, limits.takeBatchMax, (verdict) => next(verdict.kind === "taken" ? 1 : 200));
+    const then = (verdict: CallVerdict): void => next(verdict.kind === "taken" ? 1 : 200);
+    if (this.isLeaving || this.unstored.size > 0 || world.chance(0.4)) return this.call(WAIT_MS, limits.takeBatchMax, then);
+    const [call, sentAtMs] = [{ ...this.request(STAND_MS, limits.takeBatchMax), stands: true }, world.nowMs];
+    const arrived: CallVerdict[] = [];
+    const read = (): void => {
+      const verdict = arrived.shift() as CallVerdict;
+      if (!isOpen) return;
+      const isInterim = verdict.kind === "taken" && verdict.isInterim === true;
+      if (isInterim && verdict.starts !== undefined) this.around.note("pushed to a standing call");
+      // A worker that passes over a reply can't take the later ones.
+      if (!this.answered(call, verdict, sentAtMs) || !isInterim) then(verdict);
+    };
+    this.stream = this.stand(call, (verdict) => arrived.push(verdict) && world.at(0, read, this.process));
   }
 
-  private call(waitMs: number, limit: number, then?: (verdict: CallVerdict) => void): void {
+  private request(waitMs: number, limit: number): TakeCall {
     const { about: worker, newest, isLeaving } = this;
     const [running, results] = [[...this.running.keys()], [...this.results.values()]];
     const steps = this.unstored.size === 0 ? undefined : [...this.unstored.keys()];
-    const call = {
+    return {
       worker,
       newest,
       isLeaving,
@@ -127,6 +157,10 @@ class HttpWorkerProcess {
       steps,
       lightTypes: worker.birth % 2 === 0 ? worker.offer.types : undefined,
     };
+  }
+
+  private call(waitMs: number, limit: number, then?: (verdict: CallVerdict) => void): void {
+    const call = this.request(waitMs, limit);
     const { world } = this.around;
     const sentAtMs = world.nowMs;
     this.deliver(call, (verdict) =>
@@ -141,20 +175,23 @@ class HttpWorkerProcess {
     );
   }
 
-  private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): void {
+  /** Returns whether it has taken the reply. */
+  private answered(call: TakeCall, verdict: CallVerdict, sentAtMs: number): boolean {
     if (verdict.kind === "refused" && verdict.code === "conflict") this.process.alive = false;
-    if (verdict.kind !== "taken") return;
+    if (verdict.kind !== "taken") return false;
     if (this.face instanceof StepFace || this.face instanceof WorkflowFace) this.stepsAnswered(call, verdict);
     const notAfterMs = this.process.monotonicMs(sentAtMs) + (verdict.starts?.notAfterMs ?? Number.POSITIVE_INFINITY);
-    if (this.process.monotonicMs(this.around.world.nowMs) > notAfterMs) return;
+    if (this.process.monotonicMs(this.around.world.nowMs) > notAfterMs) return false;
     for (const { token } of call.results) this.results.delete(token);
+    for (const token of verdict.confirmed ?? []) this.results.delete(token);
     const tokens = verdict.cancel.filter((token) => this.running.has(token));
     this.face.stop({ tokens, sequences: tokens.map((token) => this.running.get(token) as number), reason: "void" });
     const from = verdict.starts?.tokens.findIndex((token) => token > this.newest) ?? -1;
     if (verdict.starts !== undefined && from >= 0) this.start({ ...sliceBatch(verdict.starts, from), notAfterMs });
-    if (!verdict.mayLeave) return;
+    if (!verdict.mayLeave) return true;
     this.around.note("an HTTP worker left");
     this.process.alive = false;
+    return true;
   }
 
   private start(batch: StartBatch): void {
@@ -182,6 +219,7 @@ class HttpWorkerProcess {
   private report(result: CallResult): void {
     this.running.delete(result.token);
     this.results.set(result.token, result);
+    if (this.stream !== undefined) return this.stream.send([result]);
     const { world } = this.around;
     const limit = world.pick([0, 1, limits.takeBatchMax]);
     this.call(limit > 1 ? KEEP_OPEN_MS : 0, limit);
@@ -206,6 +244,7 @@ export class SimHttpWorkers {
   private readonly around: WorkerSimContext;
   private readonly workers = new Map<string, HttpWorkerProcess>();
   private readonly open = new Map<number, (verdict: CallVerdict) => void>();
+  private readonly standing = new Map<number, (verdict: CallVerdict) => void>();
   private readonly count: number;
   private lastId = 0;
 
@@ -224,7 +263,15 @@ export class SimHttpWorkers {
     const worker = this.workers.get(name);
     const fate = world.random();
     if (worker?.process.alive !== true)
-      this.workers.set(name, new HttpWorkerProcess(name, this.around, (...call) => this.deliver(...call)));
+      this.workers.set(
+        name,
+        new HttpWorkerProcess(
+          name,
+          this.around,
+          (...call) => this.deliver(...call),
+          (...call) => this.stand(...call),
+        ),
+      );
     else if (!storming) worker.process.pausedUntilMs = 0;
     else if (fate < 0.04) worker.process.alive = false;
     else if (fate < 0.08) worker.isLeaving = true;
@@ -255,7 +302,35 @@ export class SimHttpWorkers {
     });
   }
 
+  /** Each end may notice a cut late. The member may never notice it. */
+  private stand(call: TakeCall, answered: (verdict: CallVerdict) => void): SimStream {
+    const { world, nodes } = this.around;
+    const [node, id] = [world.pick(nodes), ++this.lastId];
+    const { process } = node;
+    let isCut = false;
+    const inOrder = (): ((run: () => void) => void) => {
+      let lastAtMs = 0;
+      return (run) => {
+        if (isCut) return;
+        const { storming } = this.around;
+        lastAtMs = Math.max(lastAtMs + 0.01, world.nowMs + world.between(0.1, storming && world.chance(0.03) ? 3_000 : 3));
+        world.at(lastAtMs - world.nowMs, run);
+        isCut = storming && world.chance(0.05);
+        if (isCut) this.around.note("a stream was cut");
+      };
+    };
+    const [up, down] = [inOrder(), inOrder()];
+    const tell = (message: CallMessage): void => up(() => node.up && world.at(0, () => node.called(message, this.reply), process));
+    if (!node.up) answered({ kind: "refused", code: "unavailable", text: "connection refused" });
+    this.standing.set(id, (verdict) => down(() => answered(verdict)));
+    tell({ kind: "call", id, call });
+    return { send: (results) => tell({ kind: "results", id, results }), cut: () => tell({ kind: "hang_up", id }) };
+  }
+
   private readonly reply = (reply: { readonly id: number } & CallVerdict): void => {
+    const standing = this.standing.get(reply.id);
+    if (reply.kind !== "taken" || reply.isInterim !== true) this.standing.delete(reply.id);
+    if (standing !== undefined) return standing(reply);
     const answered = this.open.get(reply.id);
     this.around.guard(() => demand(this.open.delete(reply.id), "liveness", `call ${reply.id} is answered twice`));
     this.carry(() => answered?.(reply));

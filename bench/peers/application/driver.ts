@@ -36,7 +36,14 @@ export type PawlAccess = {
   readonly servers: readonly string[];
   readonly token: string;
   readonly concurrency: number;
+  readonly variant?: Variant | undefined;
+  /** The file with the cluster's authority, if it uses TLS. */
+  readonly caFile?: string | undefined;
 };
+
+/** Orders usually have a key, and no TLS. These have no key, a key and a label, a key and a delay, or a key and TLS. */
+export const variants = ["plain", "label", "delay", "tls"] as const;
+export type Variant = (typeof variants)[number];
 
 /** Tells a producer or worker process what to connect to. */
 export type SchedulerAccess = PawlAccess | { readonly peer: string; readonly at: string; readonly forLatency: boolean };

@@ -1,12 +1,14 @@
 // The ways in which an application reaches Pawl: the job library, createClient with createWorker, and plain HTTP.
 
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { setDefaultCACertificates } from "node:tls";
 import { pathToFileURL } from "node:url";
 import type * as Package from "../../../src/index.ts";
 import type * as Library from "../../../src/library/index.ts";
 import { Creator } from "../../creator.ts";
-import type { Driver, PaddedPayload, PawlAccess } from "./driver.ts";
+import type { Driver, PaddedPayload, PawlAccess, Variant } from "./driver.ts";
 import { type CustomerOrder, ORDER_RETRY } from "./orders.ts";
 
 const TYPE = "application";
@@ -15,7 +17,14 @@ const POLL_MS = 20;
 const logger = { warn: (message: string): unknown => /already has a worker|the warehouse is busy/.test(message) || console.warn(message) };
 
 export function pawlDriver(access: PawlAccess): Promise<Driver> {
+  if (access.caFile !== undefined) setDefaultCACertificates([readFileSync(access.caFile, "utf8")]);
   return access.api === "library" ? libraryDriver(access) : clientDriver(access);
+}
+
+function optionsOf({ key, lines }: CustomerOrder, variant: Variant | undefined): Library.EnqueueOptions | undefined {
+  if (variant === "label") return { key, labels: { warehouse: lines[0]?.warehouse ?? "" } };
+  if (variant === "delay") return { key, in: "5ms" };
+  return variant === "plain" ? undefined : { key };
 }
 
 async function compiled<Module>({ build }: PawlAccess, file: string): Promise<Module> {
@@ -40,7 +49,7 @@ async function libraryDriver(access: PawlAccess): Promise<Driver> {
       const retry = { attempts: ORDER_RETRY.attempts, delay: `${ORDER_RETRY.delayMs}ms`, backoff: "fixed" } as const;
       const [plain, retried] = [defineJob<CustomerOrder>(TYPE), defineJob<CustomerOrder>(TYPE, { retry })];
       return {
-        enqueue: (order, willFail) => pawl.enqueue(willFail ? retried : plain, order, { key: order.key }),
+        enqueue: (order, willFail) => pawl.enqueue(willFail ? retried : plain, order, optionsOf(order, access.variant)),
         join: (slots, run) => work<CustomerOrder>(slots, (order, { attempt }) => run(order, attempt)),
       };
     },

@@ -3,7 +3,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { BenchCluster, type BenchNode } from "../../cluster.ts";
 import { scrape } from "../../scrape.ts";
 import { pawl } from "../pawl.ts";
@@ -11,7 +11,7 @@ import type { Peer } from "../peer.ts";
 import type { Facts } from "../side.ts";
 import { Store } from "../stores.ts";
 import { type CallCounts, callsOf, countingEnv } from "./calls.ts";
-import type { PawlAccess, SchedulerAccess } from "./driver.ts";
+import { type PawlAccess, type SchedulerAccess, variants } from "./driver.ts";
 import { orderLoads } from "./order-rows.ts";
 
 export const THIS_BUILD = join(import.meta.dirname, "..", "..", "..");
@@ -51,14 +51,32 @@ export type ApplicationSide = {
   start(purpose: Purpose): Promise<RunningScheduler>;
 };
 
-/** Returns the Pawl setups to compare: one node and three nodes, through each API of this build and of `otherBuild`, if given. */
-export function pawlSides(otherBuild?: string, concurrency = CONCURRENCY): ApplicationSide[] {
+/** Returns the Pawl setups to compare: one node and three nodes, through each API of this build and of the others. */
+export function pawlSides(otherBuilds: readonly string[] = [], concurrency = CONCURRENCY): ApplicationSide[] {
   const pair = (name: string, api: PawlAccess["api"], build: string): ApplicationSide[] =>
     ([1, 3] as const).map((nodes) => pawlSide(name, nodes, { api, build: resolve(build), concurrency }));
-  const sides = [...pair("pawl", "library", THIS_BUILD), ...pair("client", "client", THIS_BUILD), floorSide(concurrency)];
-  if (otherBuild === undefined) return sides;
-  const hasLibrary = existsSync(join(otherBuild, "dist", "library"));
-  return [...sides, ...(hasLibrary ? pair("other-pawl", "library", otherBuild) : []), ...pair("other-client", "client", otherBuild)];
+  const others = otherBuilds.flatMap((build) => {
+    const name = basename(resolve(build));
+    const hasLibrary = existsSync(join(build, "dist", "library"));
+    return [...(hasLibrary ? pair(`${name}-pawl`, "library", build) : []), ...pair(`${name}-client`, "client", build)];
+  });
+  return [...pair("pawl", "library", THIS_BUILD), ...pair("client", "client", THIS_BUILD), floorSide(concurrency), ...others];
+}
+
+/** The library's setups again, once for each variant of a job. Their keys are like "pawl1+tls". */
+export function variantSides(otherBuilds: readonly string[] = [], concurrency = CONCURRENCY): ApplicationSide[] {
+  const builds = [
+    ["pawl", THIS_BUILD],
+    ...otherBuilds.map((build) => [`${basename(resolve(build))}-pawl`, resolve(build)] as const),
+  ] as const;
+  return builds.flatMap(([name, build]) =>
+    ([1, 3] as const).flatMap((nodes) =>
+      variants.map((variant) => {
+        const { key, facts, ...side } = pawlSide(name, nodes, { api: "library", build, concurrency, variant });
+        return { ...side, key: `${key}+${variant}`, facts: { ...facts, name: `${facts.name}, ${variant}` } };
+      }),
+    ),
+  );
 }
 
 export function pawlSide(name: string, nodes: 1 | 3, how: Omit<PawlAccess, "servers" | "token">): ApplicationSide {
@@ -78,11 +96,13 @@ export function pawlSide(name: string, nodes: 1 | 3, how: Omit<PawlAccess, "serv
     hasFleet: true,
     orderRows: how.api === "library" ? Object.keys(orderLoads) : [],
     async start(purpose) {
-      const cluster = await BenchCluster.start({ nodes, build: how.build, env: purpose === "fleet" ? countingEnv : {} });
+      const hasTls = how.variant === "tls";
+      const cluster = await BenchCluster.start({ nodes, hasTls, build: how.build, env: purpose === "fleet" ? countingEnv : {} });
       const members = await cluster.leaderFirst();
+      const caFile = hasTls ? join(cluster.folder, "ca.pem") : undefined;
       const metric = async (key: string): Promise<number> => (await scrape(cluster, members[0] as BenchNode)).get(key) ?? 0;
       return {
-        access: { ...how, servers: members.map(({ api }) => api), token: cluster.token },
+        access: { ...how, servers: members.map(({ api }) => api), token: cluster.token, caFile },
         cluster,
         pids: () => members.map(({ pid }) => pid),
         calls: () => callsOf(cluster),

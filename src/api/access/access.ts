@@ -73,7 +73,7 @@ export function accessTo(options: AccessOptions): Access {
     ],
     metrics: () => refusals.text() + oidc.metrics(),
     addressOf,
-    identify: (request) => callers.of(request.headers, addressOf(request)),
+    identify: (request) => callers.of(request.headers, addressOf(request), request.stream),
     ofHeaders: (headers, address) => callers.of(headers, proxies.callerOf(address, headers)),
     holdOpen: (connection, headers, caller, end) => guard.holdOpen(connection, headers, caller, end),
     admit: (request, caller, route, isChange) => guard.admit(request, caller, route, isChange),

@@ -57,6 +57,7 @@ export class Callers {
   private readonly adminSigners: Signers;
   private readonly adminPositionOf: (token: string) => number;
   private readonly options: CallersOptions;
+  private readonly byConnection = new WeakMap<object, { caller: Requester; tokens: readonly string[]; changes: number }>();
 
   constructor(options: CallersOptions) {
     this.options = options;
@@ -77,9 +78,19 @@ export class Callers {
     return token === undefined ? undefined : this.ofToken(token);
   }
 
-  /** Like find(), but throws for an unknown caller. The error is "unauthorized", or "unavailable" until the node catches up (W3). */
-  of(headers: IncomingHttpHeaders, address: string): Requester {
+  /** As find(). A stream sends one token with every request, and it is looked up again only when it may mean something else. */
+  private findAgain(headers: IncomingHttpHeaders, connection: object): Requester | undefined {
+    const [known, tokens, { changes }] = [this.byConnection.get(connection), this.options.tokens(), this.people];
+    const { expiresAtMs = Infinity } = known?.caller ?? {};
+    if (known?.tokens === tokens && known.changes === changes && expiresAtMs > this.options.system.wallMs()) return known.caller;
     const caller = this.find(headers);
+    if (caller !== undefined && caller.login === undefined) this.byConnection.set(connection, { caller, tokens, changes });
+    return caller;
+  }
+
+  /** Like find(), but throws for an unknown caller. The error is "unauthorized", or "unavailable" until the node catches up (W3). */
+  of(headers: IncomingHttpHeaders, address: string, stream?: object): Requester {
+    const caller = stream === undefined ? this.find(headers) : this.findAgain(headers, stream);
     if (caller !== undefined) return caller;
     const { authorization, cookie } = headers;
     const token = bearerOf(authorization);

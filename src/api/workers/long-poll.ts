@@ -6,14 +6,16 @@ import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
-import type { CallDoor, CallMessage, CallReply, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
+import type { CallDoor, CallMessage, CallReply, CallResult, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
-import type { Call } from "../registry.ts";
+import { parseBody } from "../json.ts";
+import type { Call, StandingLink } from "../registry.ts";
+import { bodyCheck } from "../validation.ts";
 import { isValidStep, validReport, type ValidReport } from "./reports.ts";
-import type { TakeBody, TakeReply } from "./take-schemas.ts";
-import { callFrom, counterOf, replyFrom, replyJson, showsProgress, stepFrom } from "./take-wire.ts";
+import { laterResults, reportFields, type TakeBody, type TakeReply } from "./take-schemas.ts";
+import { callFrom, counterOf, replyFrom, replyJson, resultsFrom, showsProgress, stepFrom, type SentResult } from "./take-wire.ts";
 
 export type TakeParts = {
   readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;
@@ -24,9 +26,11 @@ export type TakeParts = {
 
 /** `ended` is set to the reason once the request is aborted. */
 type Request = { readonly id: number; ended: CallVerdict | undefined };
+type Taken = Extract<CallVerdict, { kind: "taken" }>;
 
 /** Errors that mean the attempt is over, so its checkpoint is no longer needed. */
 const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
+const checkLaterResults = bodyCheck(laterResults, "the body", () => undefined);
 const STOPPING = "this node is stopping; try another node";
 
 export class TakeCalls {
@@ -34,6 +38,8 @@ export class TakeCalls {
   private readonly door: WorkerDoor;
   private readonly core: CallDoor;
   private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
+  /** What sends the interim replies of each standing call. */
+  private readonly standing = new Map<number, (verdict: Taken) => void>();
   /** Output sinks by fencing token, least recently used first. Without this cache, every call would start a new output part. */
   private readonly sinks = new Map<number, OutputSink>();
   private lastId = 0;
@@ -55,7 +61,8 @@ export class TakeCalls {
 
   async take(httpCall: Call<TakeBody, unknown>): Promise<Buffer> {
     const screened = screenSteps(httpCall.body);
-    const call = callFrom(httpCall.param("name"), screened.body, httpCall.caller);
+    const link = screened.body.steps === undefined ? httpCall.link?.standing : undefined;
+    const call = callFrom(httpCall.param("name"), screened.body, httpCall.caller, link !== undefined);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
     this.needReady();
     if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many open worker calls");
@@ -63,13 +70,34 @@ export class TakeCalls {
     this.openCount++;
     try {
       await this.storeProgress(request, call, screened.body);
-      const verdict = await this.ask(request, { kind: "call", id: request.id, call });
+      const asked = this.ask(request, { kind: "call", id: request.id, call });
+      if (link !== undefined) this.stand(request, call, screened.body, link);
+      const verdict = await asked;
       assert(verdict.kind === "taken", "a call is taken or refused");
       if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
       return replyJson(screened.complete(replyFrom(screened.body, verdict, this.parts.system.wallMs())));
     } finally {
       this.openCount--;
+      this.standing.delete(request.id);
     }
+  }
+
+  private stand(request: Request, call: TakeCall, { features, newest }: TakeBody, link: StandingLink): void {
+    const body = { ...(features && { features }), ...(newest && { newest }) };
+    this.standing.set(request.id, (verdict) => link.reply(replyJson(replyFrom(body, verdict, this.parts.system.wallMs()))));
+    link.listen((bytes) => void this.passResults(request, call, body, bytes).catch(ignoreRefusal));
+  }
+
+  private async passResults({ id, ended }: Request, { worker }: TakeCall, first: Partial<TakeBody>, bytes: Uint8Array): Promise<void> {
+    const body = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
+    const results = resultsFrom(body.results ?? [], first);
+    if (body.results?.some((sent, at) => hasMoreToStore(sent, results[at])) === true) {
+      if (this.openCount >= limits.takeCallsMax) return;
+      this.openCount++;
+      await this.storeProgress({ id: ++this.lastId, ended }, { worker, results }, body).finally(() => this.openCount--);
+    }
+    this.core.tell({ kind: "results", id, results });
+    if (this.sinks.size > 0) for (const { token } of results) this.sinks.delete(token);
   }
 
   /** HTTP workers get no secrets, so they don't need to wait for the cluster key. */
@@ -128,6 +156,7 @@ export class TakeCalls {
   }
 
   private settle(reply: CallReply): void {
+    if (reply.kind === "taken" && reply.isInterim === true) return this.standing.get(reply.id)?.(reply);
     this.waiting.get(reply.id)?.(reply);
     this.waiting.delete(reply.id);
   }
@@ -138,8 +167,12 @@ export class TakeCalls {
     this.settle({ id, ...verdict });
   }
 
-  private async storeProgress(request: Request, call: TakeCall, { running = [], results = [] }: TakeBody): Promise<void> {
-    const sent = [...running.filter(showsProgress), ...results.filter((one, at) => showsProgress(one) || call.results[at]?.omission)];
+  private async storeProgress(
+    request: Request,
+    call: Pick<TakeCall, "worker" | "results">,
+    { running = [], results = [] }: Partial<TakeBody>,
+  ): Promise<void> {
+    const sent = [...running.filter(showsProgress), ...results.filter((one, at) => hasMoreToStore(one, call.results[at]))];
     const inSteps = running.filter(({ current_step: step }) => step !== undefined && isValidStep(step));
     if (sent.length + inSteps.length === 0) return;
     const tokens = [...sent, ...inSteps].map(({ token }) => counterOf(token));
@@ -189,6 +222,15 @@ export class TakeCalls {
     this.ticking?.cancel();
     for (const id of this.waiting.keys()) this.abandon(id, unavailable(STOPPING));
   }
+}
+
+function hasMoreToStore(sent: SentResult, result: CallResult | undefined): boolean {
+  return showsProgress(sent) || Boolean(result?.omission);
+}
+
+/** Later results that are refused stay unconfirmed. The worker's next call has them again, and is told what is wrong. */
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof PawlError)) throw error;
 }
 
 function unavailable(text: string): CallVerdict {

@@ -1,27 +1,10 @@
 // The HTTP route that lets a worker in any language fetch work. Its implementation is loaded on the first call.
 
 import { PawlError } from "../../base/errors.ts";
-import { opaque, type OpaqueFields } from "../json.ts";
 import { PREFIX, route, type Route } from "../registry.ts";
 import { noQuery } from "../schemas.ts";
 import type { TakeCalls, TakeParts } from "./long-poll.ts";
-import { takeResponse, takeRequest } from "./take-schemas.ts";
-
-const value = (problem: PawlError): PawlError => problem;
-const texts = Object.fromEntries(
-  ["error", "warning", "output", "name", "value", "sleep", "until", "retry_after", "topics"].map((name) => [name, opaque]),
-);
-const report = {
-  ...texts,
-  result: value,
-  checkpoint: value,
-  progress: value,
-  duration_ms: () => undefined,
-  for_ms: () => undefined,
-  until_ms: () => undefined,
-};
-/** What comes from job code is left to reports.ts, so that one bad value can't fail the call and stop the worker. */
-export const reportFields: OpaqueFields = { results: report, running: report, steps: report };
+import { reportFields, takeResponse, takeRequest } from "./take-schemas.ts";
 
 export function takeRoutes(parts: TakeParts): { readonly routes: readonly Route[]; close(): void } {
   let loading: Promise<TakeCalls> | undefined;

@@ -2,6 +2,8 @@
 
 import Type from "typebox";
 import type { Static, TOptional, TString } from "typebox";
+import type { PawlError } from "../../base/errors.ts";
+import { opaque, type OpaqueFields } from "../json.ts";
 import { NAMESPACE } from "../../definition/fields.ts";
 import { jobStepKinds, stepKinds } from "../../definition/steps.ts";
 import { waitKinds } from "../../definition/workflows.ts";
@@ -96,6 +98,25 @@ export const takeRequest = input({
   limit: optional(Type.Integer({ minimum: 0, description: `The most attempts to return, up to ${limits.takeBatchMax}` })),
   leaving: optional(Type.Boolean({ description: "The worker wants to exit, and takes no new attempts" })),
 });
+
+/** What a worker sends while its call stands. */
+export const laterResults = input({ results: takeRequest.properties.results });
+
+const asProblem = (problem: PawlError): PawlError => problem;
+const texts = Object.fromEntries(
+  ["error", "warning", "output", "name", "value", "sleep", "until", "retry_after", "topics"].map((name) => [name, opaque]),
+);
+const report = {
+  ...texts,
+  result: asProblem,
+  checkpoint: asProblem,
+  progress: asProblem,
+  duration_ms: () => undefined,
+  for_ms: () => undefined,
+  until_ms: () => undefined,
+};
+/** What comes from job code is left to reports.ts, so that one bad value can't fail the call and stop the worker. */
+export const reportFields: OpaqueFields = { results: report, running: report, steps: report };
 
 const upstream = Type.Object({
   job_id: text,

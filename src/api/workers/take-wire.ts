@@ -34,7 +34,6 @@ const BUILT_IN = ["http", "shell", "container", "email"];
 /** An HTTP worker has no Pawl version, so `pawl node ls` shows this instead. */
 const VERSION = "http";
 const SHARD = 0;
-const PAYLOAD_KEY = ',"payload":';
 const DURATIONS_KEPT = 64;
 const DELAY_MAX_CHARS = 32;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
@@ -50,11 +49,9 @@ export function counterOf(token: string): number {
   return parseToken(token).counter;
 }
 
-export function callFrom(node: string, body: TakeBody, caller: Requester): TakeCall {
+export function callFrom(node: string, body: TakeBody, caller: Requester, stands = false): TakeCall {
   const { running = [], results = [], steps = [] } = body;
-  if (!declaresSteps(body) && (steps.length > 0 || results.some(({ sleep }) => sleep !== undefined))) {
-    throw new PawlError("invalid", 'features: to use steps or sleep, send ["steps"] in every call', { field: "features" });
-  }
+  if (steps.length > 0) needSteps(body);
   return {
     worker: workerFrom(node, body, caller),
     newest: counterOf(body.newest ?? "0"),
@@ -62,12 +59,13 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
     alive: [...running.filter(showsProgress), ...steps.filter(({ name, seen }) => name !== undefined || seen === undefined)].map(
       ({ token }) => counterOf(token),
     ),
-    results: results.map(resultFrom),
+    results: resultsFrom(results, body),
     steps: steps.length === 0 ? undefined : steps.map((step) => withChild(stepFrom(step), caller.number)),
     mayBeCutShort: body.features?.includes("move") === true && !body.features.includes("late_results"),
     lightTypes: body.light_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     keepsOpen: body.keep_open,
+    stands: stands || undefined,
     mayMove: body.features?.includes("move"),
     limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),
     isLeaving: body.leaving === true,
@@ -77,8 +75,18 @@ export function callFrom(node: string, body: TakeBody, caller: Requester): TakeC
 /** What every response offers. Workers wait for a name before they use its fields. */
 const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "current_step", "move"];
 
-function declaresSteps({ features }: TakeBody): boolean {
+function declaresSteps({ features }: Partial<TakeBody>): boolean {
   return features?.includes("steps") === true;
+}
+
+function needSteps(body: Partial<TakeBody>): void {
+  if (declaresSteps(body)) return;
+  throw new PawlError("invalid", 'features: to use steps or sleep, send ["steps"] in every call', { field: "features" });
+}
+
+export function resultsFrom(results: readonly SentResult[], body: Partial<TakeBody>): CallResult[] {
+  if (results.some(({ sleep }) => sleep !== undefined)) needSteps(body);
+  return results.map(resultFrom);
 }
 
 export function stepFrom(sent: NonNullable<TakeBody["steps"]>[number]): CallStep {
@@ -192,20 +200,24 @@ function delayMsOf(text: string, field: string): number {
   throw new PawlError("invalid", `${field}: expected a duration of up to ${DELAY_MAX_CHARS} characters`, { field });
 }
 
-export function replyFrom(body: TakeBody, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
+export function replyFrom(body: Partial<TakeBody>, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
   const { starts } = taken;
-  const attempts = starts ? Array.from({ length: starts.count }, (_, i) => attemptFrom(starts, i, wallMs, body.features ?? [])) : [];
-  return {
+  const attempts: SentAttempt[] = [];
+  if (starts) for (let i = 0; i < starts.count; i++) attempts.push(attemptFrom(starts, i, wallMs, body.features ?? []));
+  const confirmed = body.results?.map(({ token }) => token) ?? [];
+  for (const counter of taken.confirmed ?? []) confirmed.push(tokenText(counter, SHARD));
+  const reply: TakeReply = {
     attempts,
     newest: attempts.at(-1)?.token ?? body.newest ?? "0",
-    confirmed: (body.results ?? []).map(({ token }) => token),
+    confirmed,
     cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
     leave: taken.mayLeave,
-    ...(taken.timedOut && { timed_out: taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error })) }),
-    features: FEATURES,
-    ...(taken.steps && { steps: taken.steps.map(sentVerdict) as NonNullable<TakeReply["steps"]> }),
-    ...(starts && { valid_for_ms: starts.notAfterMs }),
+    features: taken.isInterim === true ? [] : FEATURES,
   };
+  if (taken.timedOut) reply.timed_out = taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error }));
+  if (taken.steps) reply.steps = taken.steps.map(sentVerdict) as NonNullable<TakeReply["steps"]>;
+  if (starts) reply.valid_for_ms = starts.notAfterMs;
+  return reply;
 }
 
 function filledPayload(json: Uint8Array, inputs: InputValues | undefined, template: Template | undefined): Uint8Array {
@@ -215,18 +227,19 @@ function filledPayload(json: Uint8Array, inputs: InputValues | undefined, templa
   return utf8Bytes(JSON.stringify((template === undefined ? payload : template.fill(payload)) ?? null));
 }
 
-/** Serializes a reply from `replyFrom`, whose payloads are JSON already. */
+/** Serializes a reply from `replyFrom`, whose payloads are JSON already. It takes the reply apart. */
 export function replyJson(reply: TakeReply): Buffer {
-  const payloads = reply.attempts.map(({ payload }) => payload as Uint8Array);
-  const texts = ['{"attempts":['];
+  const payloads: Uint8Array[] = [];
+  const texts: string[] = [];
+  let text = '{"attempts":[';
   for (const attempt of reply.attempts) {
-    const json = JSON.stringify({ ...attempt, payload: 0 });
-    // Only strings come before it, and their quotes are escaped.
-    const at = json.indexOf(PAYLOAD_KEY) + PAYLOAD_KEY.length;
-    texts[texts.length - 1] += `${texts.length > 1 ? "," : ""}${json.slice(0, at)}`;
-    texts.push(json.slice(at + 1));
+    texts.push(`${text}${texts.length > 0 ? "," : ""}{"payload":`);
+    payloads.push(attempt.payload as Uint8Array);
+    attempt.payload = undefined;
+    text = `,${JSON.stringify(attempt).slice(1)}`;
   }
-  texts[texts.length - 1] += `],${JSON.stringify({ ...reply, attempts: undefined }).slice(1)}`;
+  (reply as { attempts: unknown }).attempts = undefined;
+  texts.push(`${text}],${JSON.stringify(reply).slice(1)}`);
   const out = Buffer.allocUnsafe(texts.reduce((sum, text, i) => sum + Buffer.byteLength(text) + (payloads[i]?.length ?? 0), 0));
   let end = out.write(texts[0] as string);
   for (const [i, payload] of payloads.entries()) {

@@ -14,7 +14,7 @@ type ReplicaView = {
   readonly raft: { status(): RaftStatus };
   readonly leadership: { readonly desk: LeaderDesk } | undefined;
   readonly attached: AttachedWorkers | undefined;
-  wake(): void;
+  wake(turn: "short"): void;
 };
 
 type RelayFrame = Extract<Frame, { kind: "workers" | "gate" }>;
@@ -74,6 +74,6 @@ export class WorkerMail {
       const nowMs = this.system.monotonicMs();
       for (const [worker, message] of batch.messages) leadership?.desk.receive(worker, message, nowMs, from);
     }
-    this.replica.wake();
+    this.replica.wake("short");
   }
 }

@@ -9,7 +9,7 @@ import { DAY_MS } from "../../base/duration.ts";
 import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import { indexEntry, rowTerms, traitTerms } from "./bodies.ts";
-import { decodeDefinition, encodeDefinition, settingsOf, type Definition, type Ended } from "../definition.ts";
+import { decodeDefinition, settingsOf, storedForm, type Definition, type Ended } from "../definition.ts";
 import { encodePlaced, outlineOf, type EndedFacts } from "./row.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
@@ -54,7 +54,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const { segments, cold } = state;
   const { jobId } = definition;
   const spec = settingsOf(definition);
-  const [day, encoded] = [dayOf(state, facts), encodeDefinition(definition)];
+  const [day, encoded] = [dayOf(state, facts), storedForm(definition)];
   const isFixed = isFixedJob(state, jobId, spec);
   const untilMs = isFixed || isEarlier ? undefined : keptUntil(state, spec, facts);
   const terms = [...rowTerms(spec), ...traitTerms(spec)];

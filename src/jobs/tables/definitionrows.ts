@@ -5,6 +5,7 @@
 // (D2) What is needed of a block never changes, so one that was read lately is kept by its number: each of its jobs needs it when it
 //      ends, and jobs that were made together often end together, though seldom one behind the other.
 // (D3) More is kept of one-shots during a peak, which reads their blocks in no order. They go when their jobs are archived.
+// (D4) A one-shot's first version stays decoded from its first start until its row changes, or other such jobs need the room.
 // A row of a database costs about 10 us in all, most of it for the row, not for its bytes: jobs that come by the hundred thousand share it.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
@@ -12,7 +13,7 @@ import { PawlError } from "../../base/errors.ts";
 import { limits } from "../../limits.ts";
 import { coldKeys } from "./cold.ts";
 import type { ColdRows } from "./cold.ts";
-import { decodeDefinition, encodeDefinition } from "../definition.ts";
+import { decodeDefinition, encodeDefinition, HeldDefinition } from "../definition.ts";
 import type { Definition } from "../definition.ts";
 import { jobFlags } from "./jobtable.ts";
 import type { JobTable } from "./jobtable.ts";
@@ -58,15 +59,31 @@ export class Block {
 }
 
 /** Of the state, what definitions are stored in. */
-export type Definitions = { readonly jobs: JobTable; readonly cold: ColdRows; readonly blocks: Kept<number, Block> };
+export type Definitions = {
+  readonly jobs: JobTable;
+  readonly cold: ColdRows;
+  readonly blocks: Kept<number, Block>;
+  readonly heldDefinitions: Kept<number, HeldDefinition>;
+};
 
 /** The definition of a version of a job, undefined when it is not stored. */
 export function findDefinition(state: Definitions, job: number, version: number): Definition | undefined {
   if (version !== FIRST_VERSION || !state.jobs.has(job, jobFlags.inBlock)) {
-    const stored = state.cold.get(coldKeys.definition(job, version));
-    return stored && decodeDefinition(stored);
+    return (version === FIRST_VERSION ? state.heldDefinitions.get(job) : undefined) ?? readDefinition(state, job, version);
   }
   return findBlock(state, job)?.definition(job % BLOCK_JOBS);
+}
+
+/** (D4) */
+function readDefinition({ cold, jobs, heldDefinitions }: Definitions, job: number, version: number): Definition | undefined {
+  const stored = cold.get(coldKeys.definition(job, version));
+  if (stored === undefined) return undefined;
+  const definition = decodeDefinition(stored);
+  const isRunningOnce = version === FIRST_VERSION && jobs.liveCount[job] !== 0 && jobs.has(job, jobFlags.oneShot);
+  if (!isRunningOnce || definition.past !== undefined) return definition;
+  const held = new HeldDefinition(definition, stored);
+  heldDefinitions.add(job, held);
+  return held;
 }
 
 /** (D2) */
@@ -127,6 +144,7 @@ export class DefinitionWalk {
 /** A version that is not there yet. */
 export function addDefinition(state: Definitions, job: number, version: number, definition: Definition): void {
   state.jobs.parts.wrote(job);
+  state.heldDefinitions.forget(job);
   state.cold.add(coldKeys.definition(job, version), encodeDefinition(definition));
 }
 
@@ -148,6 +166,7 @@ export function addBlock(state: Definitions, first: number, { uid, createdAtMs }
 /** Removes what is stored of a version. */
 export function dropDefinition(state: Definitions, job: number, version: number): void {
   const { jobs, cold } = state;
+  state.heldDefinitions.forget(job);
   if (version !== FIRST_VERSION || !jobs.has(job, jobFlags.inBlock)) return cold.del(coldKeys.definition(job, version));
   jobs.flags[job] = (jobs.flags[job] as number) & ~jobFlags.inBlock;
   jobs.rows.touch(job);

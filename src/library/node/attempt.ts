@@ -187,6 +187,8 @@ export class TakenRun {
     if (this.hasEnded) return;
     const { taken, owner } = this;
     this.ending = ending;
+    // The attempt waits for its confirmation, by when the garbage collector would have copied the payload twice.
+    (taken as { payload: unknown }).payload = undefined;
     this.durationMs = Math.round(owner.system.monotonicMs() - this.startedAtMs);
     if (ending.outcome !== "declined") owner.lightTypes?.ended(taken.type, this.durationMs, this.startedAtMs + this.durationMs);
     owner.ended(this);

@@ -19,9 +19,11 @@ export function abortsOf(signal: AbortSignal | undefined): Set<() => void> | und
 class BufferedResponse implements TransportResponse {
   readonly status: number;
   readonly text: string;
+  readonly isStreamed: boolean;
   private readonly headers: ResponseHeaders;
 
-  constructor(status: number, headers: ResponseHeaders, text: string) {
+  constructor(status: number, headers: ResponseHeaders, text: string, isStreamed: boolean) {
+    this.isStreamed = isStreamed;
     this.status = status;
     this.headers = headers;
     this.text = text;
@@ -38,6 +40,6 @@ class BufferedResponse implements TransportResponse {
   }
 }
 
-export function bufferedResponse(status: number, headers: ResponseHeaders, body: Buffer): TransportResponse {
-  return new BufferedResponse(status, headers, body.toString());
+export function bufferedResponse(status: number, headers: ResponseHeaders, body: Buffer, isStreamed = false): TransportResponse {
+  return new BufferedResponse(status, headers, body.toString(), isStreamed);
 }

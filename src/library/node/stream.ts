@@ -3,24 +3,48 @@
 import type { Socket } from "node:net";
 import WebSocket from "ws";
 import { USER_AGENT } from "../../base/user-agent.ts";
-import { TransportError, type Transport, type TransportRequest, type TransportResponse } from "../../client/transport.ts";
+import {
+  TransportError,
+  type StandingCall,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+} from "../../client/transport.ts";
 import { limits } from "../../limits.ts";
 import { silenceLimits } from "../../limits/silence.ts";
 import { streamLimits } from "../../limits/stream.ts";
-import { areStreamHeaders, mayUseStream, readStreamMessage, STREAM_PATH, streamMessage } from "../../protocol/stream.ts";
+import {
+  areStreamHeaders,
+  EXTENDED_HEADER,
+  mayUseStream,
+  MORE,
+  readStreamMessage,
+  STANDING_HEADER,
+  STREAM_PATH,
+  streamMessage,
+} from "../../protocol/stream.ts";
 import type { System, Timer } from "../../system.ts";
 import { abortsOf, bufferedResponse } from "./requests.ts";
 
-export type StreamOptions = { readonly server: string; readonly authorization: string; readonly ca: string | undefined };
+/** A stream that `isBulk` carries only large batches. */
+export type StreamOptions = {
+  readonly server: string;
+  readonly authorization: string;
+  readonly ca: string | undefined;
+  readonly isBulk: boolean;
+};
 
 type OpenRequest = {
   /** When it will be overdue, on the stream's clock. */
   readonly dueAtMs: number;
   readonly signal: AbortSignal | undefined;
   readonly giveUp: () => void;
+  readonly standing: StandingCall | undefined;
   resolve(response: TransportResponse): void;
   reject(error: TransportError): void;
 };
+
+const UNREADABLE = "can't read a message of the stream; is this a Pawl server?";
 
 class MemberStream {
   readonly options: StreamOptions;
@@ -32,6 +56,8 @@ class MemberStream {
   private socket: Socket | undefined;
   private timer: Timer | undefined;
   private lastId = 0;
+  /** A member of 0.8.0 takes no standing calls and no large batches. */
+  private isExtended = false;
   /** Time is counted in ticks, so that a blocked event loop can't make the member look silent. */
   private clockMs = 0;
   private heard = { bytes: 0, atMs: 0 };
@@ -48,8 +74,11 @@ class MemberStream {
       handshakeTimeout: limits.clientConnectMs,
       maxPayload: limits.clientAnswerMaxBytes,
       perMessageDeflate: false,
+      // A mask keeps a web page from choosing the bytes that a proxy sees in clear text. It would cost both ends a pass over each payload.
+      generateMask: (mask) => void mask.fill(0),
       finishRequest: (request) => void request.on("socket", (socket) => (this.socket = socket.unref())).end(),
     });
+    this.webSocket.on("upgrade", ({ headers }) => (this.isExtended = headers[EXTENDED_HEADER] !== undefined));
     this.webSocket.on("open", () => (this.state = "open"));
     this.webSocket.on("message", (message: Buffer) => this.receive(message));
     this.webSocket.on("error", (error) => this.close(error));
@@ -58,6 +87,7 @@ class MemberStream {
   }
 
   get hasRoom(): boolean {
+    if (this.options.isBulk && !this.isExtended) return false;
     return this.state === "open" && this.webSocket.readyState === WebSocket.OPEN && this.open.size < streamLimits.requestsMax;
   }
 
@@ -66,29 +96,39 @@ class MemberStream {
   }
 
   /** Call this only if the stream `hasRoom`. */
-  send({ path, headers, body, signal, waitMs = 0 }: TransportRequest): Promise<TransportResponse> {
+  send({ path, headers, body, signal, waitMs = 0, standing: wanted }: TransportRequest): Promise<TransportResponse> {
     return new Promise((resolve, reject) => {
       const id = ++this.lastId;
+      const standing = this.isExtended ? wanted : undefined;
       const giveUp = (): void => {
         this.webSocket.send(streamMessage([id]));
         this.fail(id, new Error("no response in time"));
       };
       if (this.open.size === 0) this.socket?.ref();
-      this.open.set(id, { dueAtMs: this.clockMs + waitMs, signal, giveUp, resolve, reject });
+      this.open.set(id, { dueAtMs: this.clockMs + waitMs, signal, giveUp, standing, resolve, reject });
       abortsOf(signal)?.add(giveUp);
       const { authorization: _, ...own } = headers;
-      this.webSocket.send(streamMessage([id, path, own], body));
+      this.webSocket.send(streamMessage([id, path, standing ? { ...own, [STANDING_HEADER]: "1" } : own], body));
+      standing?.opened((part) => this.open.has(id) && this.webSocket.send(streamMessage([id, MORE], part)));
     });
   }
 
   private receive(message: Buffer): void {
     const { head: [id, status, headers] = [0], body } = readStreamMessage(message) ?? {};
-    if (body === undefined || typeof status !== "number" || !areStreamHeaders(headers)) {
-      return this.close(new Error("can't read a message of the stream; is this a Pawl server?"));
-    }
+    if (body !== undefined && status === MORE) return this.receivePart(id, body);
+    if (body === undefined || typeof status !== "number" || !areStreamHeaders(headers)) return this.close(new Error(UNREADABLE));
     // Behind a load balancer, only a new connection reaches another member.
     if (status === 503 || headers["connection"] === "close") this.state = "retired";
-    this.end(id)?.resolve(bufferedResponse(status, headers, body));
+    this.end(id)?.resolve(bufferedResponse(status, headers, body, true));
+  }
+
+  private receivePart(id: number, body: Buffer): void {
+    try {
+      this.open.get(id)?.standing?.replied(body.toString());
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+      this.close(new Error(UNREADABLE));
+    }
   }
 
   private end(id: number): OpenRequest | undefined {
@@ -115,7 +155,7 @@ class MemberStream {
     this.timer.unref?.();
   }
 
-  /** A check over HTTP can't tell that this one connection is dead, so the member is also pinged here. */
+  /** A check over HTTP can't tell that this one connection is dead, so the member is also pinged here, unless that waits behind batches. */
   private watch(): void {
     const { clockMs, open } = this;
     const bytes = this.socket?.bytesRead ?? 0;
@@ -124,6 +164,7 @@ class MemberStream {
     if (clockMs - (this.pingedAtMs ?? clockMs) >= streamLimits.pingMs) return this.close(new Error("no response in time"));
     for (const { dueAtMs, giveUp } of open.values()) {
       if (clockMs - dueAtMs >= limits.clientTimeoutMs) giveUp();
+      else if (this.options.isBulk) continue;
       else if (this.pingedAtMs === undefined && clockMs - Math.max(dueAtMs, this.heard.atMs) >= silenceLimits.overdueMs) {
         this.pingedAtMs = clockMs;
         this.webSocket.ping();
@@ -154,9 +195,10 @@ type Member = { stream: MemberStream | undefined; requests: number; refusedAtMs:
 export function withStreams(http: Transport, ca: string | undefined, system: System): Transport {
   const members = new Map<string, Member>();
   const retired = new Set<MemberStream>();
-  const streamFor = ({ server, headers: { authorization = "" } }: TransportRequest): MemberStream | undefined => {
-    const member = members.get(server) ?? { stream: undefined, requests: 0, refusedAtMs: Number.NEGATIVE_INFINITY };
-    members.set(server, member);
+  const streamFor = ({ server, headers: { authorization = "" } }: TransportRequest, isBulk: boolean): MemberStream | undefined => {
+    const key = isBulk ? `${server} bulk` : server;
+    const member = members.get(key) ?? { stream: undefined, requests: 0, refusedAtMs: Number.NEGATIVE_INFINITY };
+    members.set(key, member);
     const { stream } = member;
     if (stream?.state === "opening" || (stream?.state === "open" && stream.options.authorization === authorization)) return stream;
     if (stream !== undefined) {
@@ -168,13 +210,14 @@ export function withStreams(http: Transport, ca: string | undefined, system: Sys
     }
     const mayUpgrade = system.monotonicMs() - member.refusedAtMs >= streamLimits.upgradePauseMs;
     if (++member.requests >= streamLimits.requestsBeforeUpgrade && mayUpgrade) {
-      member.stream = new MemberStream({ server, authorization, ca }, system);
+      member.stream = new MemberStream({ server, authorization, ca, isBulk }, system);
     }
     return undefined;
   };
   return {
     send(request) {
-      const stream = fitsStream(request) ? streamFor(request) : undefined;
+      const bytes = Buffer.byteLength(request.body ?? "");
+      const stream = fitsStream(request, bytes) ? streamFor(request, bytes > streamLimits.bodyMaxBytes) : undefined;
       return stream?.hasRoom === true ? stream.send(request) : http.send(request);
     },
     close() {
@@ -184,6 +227,7 @@ export function withStreams(http: Transport, ca: string | undefined, system: Sys
   };
 }
 
-function fitsStream({ method, path, body = "", signal }: TransportRequest): boolean {
-  return method === "POST" && signal?.aborted !== true && mayUseStream(path) && Buffer.byteLength(body) <= streamLimits.bodyMaxBytes;
+function fitsStream({ method, path, signal }: TransportRequest, bytes: number): boolean {
+  const maxBytes = path.startsWith("/api/v1/jobs/batch") ? streamLimits.batchMaxBytes : streamLimits.bodyMaxBytes;
+  return method === "POST" && signal?.aborted !== true && mayUseStream(path) && bytes <= maxBytes;
 }

@@ -82,6 +82,8 @@ export class ColdRows {
   private lastMiss: string | undefined;
   /** Bytes of keys and values put since the last freeze; at least 1 for each change. */
   changedBytes = 0;
+  /** The part of those that a checkpoint won't write, because the rows came and went (X5). */
+  private passedBytes = 0;
   /** Of the rows of the newest durable checkpoint, and of the one that is being written (X4). */
   sum = new HashSum();
   nextSum = new HashSum();
@@ -191,7 +193,8 @@ export class ColdRows {
 
   del(key: string): void {
     this.changedBytes += key.length + 1;
-    if (this.active.added.delete(key)) return;
+    const added = this.active.added.get(key);
+    if (added !== undefined && this.active.added.delete(key)) return void (this.passedBytes += added.length + 2 * (key.length + 1));
     this.active.dead.add(PREFIX + key, this.recent.get(key)?.row.length ?? 0);
     this.changed(key, REMOVED);
     this.changedBytes += key.length + 1;
@@ -233,7 +236,7 @@ export class ColdRows {
 
   /** What the changes since the last freeze will cost a checkpoint. */
   get pendingBytes(): number {
-    return this.changedBytes + this.changedRows() * limits.storageRowCostBytes;
+    return this.changedBytes - this.passedBytes + this.changedRows() * limits.storageRowCostBytes;
   }
 
   /** `changedBytes` since these rows were opened. */
@@ -247,7 +250,7 @@ export class ColdRows {
     this.frozen = this.active;
     this.active = new Changes();
     this.frozenBytes += this.changedBytes;
-    this.changedBytes = 0;
+    this.changedBytes = this.passedBytes = 0;
     this.nextSum = this.sum.copy();
     this.replaced.clear();
   }

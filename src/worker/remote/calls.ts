@@ -46,6 +46,8 @@ export type TakeCall = {
   readonly waitMs: number;
   /** The call goes on waiting once its results are stored, and leaves new attempts to an older call of the same worker. */
   readonly keepsOpen?: boolean | undefined;
+  /** The call lasts for all of its wait, takes more results meanwhile, and can have many replies. Only a stream can carry one. */
+  readonly stands?: boolean | undefined;
   /** The worker would rather be refused than wait for a member that has fallen behind. */
   readonly mayMove?: boolean | undefined;
   readonly limit: number;
@@ -54,6 +56,8 @@ export type TakeCall = {
 
 export type CallMessage =
   | { readonly kind: "call"; readonly id: number; readonly call: TakeCall }
+  /** More results for a standing call. They renew nothing, and are dropped if the call has ended. */
+  | { readonly kind: "results"; readonly id: number; readonly results: readonly CallResult[] }
   /** The caller has disconnected, so its call no longer counts as a heartbeat. */
   | { readonly kind: "hang_up"; readonly id: number }
   /** Asks which of these attempts belong to the worker. The main thread asks before storing their output and checkpoints. */
@@ -80,9 +84,13 @@ export type CallVerdict =
       readonly cancel: readonly number[];
       readonly mayLeave: boolean;
       /** Those of `cancel` that have timed out, and that the cluster waits for. */
-      readonly timedOut?: readonly TimedOut[];
+      readonly timedOut?: readonly TimedOut[] | undefined;
       /** One for each of the call's steps. */
       readonly steps?: readonly StepVerdict[] | undefined;
+      /** Of a standing call's later results, those that have been stored since its last reply. */
+      readonly confirmed?: readonly number[] | undefined;
+      /** The call stands, and more replies follow. */
+      readonly isInterim?: boolean | undefined;
     }
   | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
   /** The call names a token that this member hasn't seen. Either the member is behind, or another cluster issued the token. */
