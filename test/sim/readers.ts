@@ -172,7 +172,8 @@ export class Readers {
     if (!Number.isFinite(ageMs) || this.judge.disturbedWithin(DEPOSED_MS)) return;
     const { nowMs, lateMs } = this.world;
     const heardMs = beganMs - ageMs / process.rate;
-    const untilMs = heardMs + nowMs - beganMs + lateMs;
+    // A follower counts an append as that much older, because its commit may have been held back.
+    const untilMs = heardMs + nowMs - beganMs + lateMs + limits.followerBatchMs / process.rate;
     const frames = hasLed ? [] : node.heard.filter(({ atMs }) => atMs > heardMs - lateMs && atMs < untilMs);
     const isKnown = hasLed || frames.length > 0 || node.ledUntilMs > heardMs - lateMs;
     demand(isKnown, "stale read", `${node.id} says that it heard a leader ${ageMs.toFixed(1)} ms ago, and did not`);
