@@ -54,10 +54,10 @@ export class Raft {
       if (reachedByQuorum(core.voters, (id) => (isHeard(id) ? 1 : 0)) === 0) core.becomeFollower(core.term, undefined);
       core.quorumSinceMs = core.nowMs;
     }
-    if (core.commitUntold && core.nowMs >= core.commitWaitsUntilMs) core.appendsDue = true;
-    if (core.nowMs >= core.withheldUntilMs) core.appendsDue = true;
     if (core.transferTo !== undefined && core.nowMs >= core.transferDeadlineMs) onTransferTimeout(core);
     if (core.role !== "leader") return;
+    if (core.commitUntold && core.nowMs >= core.commitWaitsUntilMs) core.appendsDue = true;
+    if (core.nowMs >= core.withheldUntilMs) core.appendsDue = true;
     if (core.nowMs >= core.heartbeatDueMs) {
       core.heartbeatAgain();
       beat(core, true);

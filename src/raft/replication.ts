@@ -79,7 +79,8 @@ function replicateTo(core: Core, peer: Progress): void {
     else sendAppend(core, peer, false);
   }
   const hasHadBatch = peer.sentCommit > sentCommit || (peer.next > next && isSpare(core, peer));
-  if (hasHadBatch) peer.restsUntilMs = core.nowMs + (core.options.batchMs ?? 0);
+  // One that is still catching up would be told an old commit, and think itself fresh.
+  if (hasHadBatch && peer.sentCommit >= core.commit) peer.restsUntilMs = core.nowMs + (core.options.batchMs ?? 0);
 }
 
 /** False when what comes before `next` is gone from the log: then only a snapshot helps. */

@@ -24,7 +24,7 @@ export const httpWorkers: readonly Mutant[] = [
   mutant("H6f", "a standing call confirms the result of an attempt that its member doesn't know", standingTest, {
     file: openCall, find: "if (result.token <= Math.max(this.highest, this.newest))", put: "",
   }),
-  mutant("H6i", "a standing call that its worker has left ends an attempt as never started", standingTest, {
+  mutant("H6o", "a standing call that its worker has left ends an attempt as never started", standingTest, {
     file: openCall, find: "    this.doubtUpTo = Number.POSITIVE_INFINITY;", put: "",
   }),
   mutant("H6e", "a standing call outlasts its wait, and renews the lease of a worker that has hung", standingTest, {

@@ -12,7 +12,7 @@ export const timelines: readonly string[] = [
   "H3",
   ...lettered("H4", "f"),
   ...lettered("H5", "d"),
-  ...lettered("H6", "n"),
+  ...lettered("H6", "o"),
   ...lettered("H7", "h"),
   ...lettered("H8", "h"),
   ...lettered("H9", "f"),

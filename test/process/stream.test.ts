@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import WebSocket from "ws";
 import type { TakeAnswer } from "../../src/client/take.ts";
 import { connect, defineJob, defineWorkflow, type PawlConnection } from "../../src/library/index.ts";
+import { libraryLimits } from "../../src/limits/library.ts";
 import { streamLimits } from "../../src/limits/stream.ts";
 import { MORE, readStreamMessage, STANDING_HEADER, STREAM_PATH, streamMessage } from "../../src/protocol/stream.ts";
 import { underLoad } from "../support/load.ts";
@@ -96,9 +97,9 @@ async function checkStanding(t: TestContext, node: RealNode, token: string, revo
   const [kind, { attempts }] = await next();
   const { token: attempt } = attempts[0] ?? assert.fail();
   assert.equal(kind, MORE);
-  for (const body of ["{", '{"results":[{"token":"x"}]}', JSON.stringify({ results: [{ token: attempt, result: "ok", output: "hi" }] })]) {
-    stream.socket.send(streamMessage([2, MORE], body));
-  }
+  // The call may end before it confirms a result. The next call would then store its output again.
+  const results = [{ token: "x" }, { token: attempt, result: "left to the next call", output: "hi" }, { token: attempt, result: "ok" }];
+  for (const body of ["{", ...results.map((one) => JSON.stringify({ results: [one] }))]) stream.socket.send(streamMessage([2, MORE], body));
   assert.equal(await first.result(), "ok");
   await pawl.enqueue(defineJob<number>("standing"), 2);
   const [, second] = await next();
@@ -208,6 +209,23 @@ test("a stream to one node", async (t) => {
   await t.test("a standing call pushes starts, takes results, passes over bad ones, and ends with its token", async (sub) => {
     const { token } = await client.tokens.add({ name: "worker", grants: ["worker:run@default"] });
     await checkStanding(sub, node, token, () => client.tokens.remove("worker"));
+  });
+
+  await t.test("a busy worker's output is stored once", async () => {
+    await using pawl = connect({ servers: node.api, token: TOKEN, logger });
+    const noisy = defineJob("noisy", { run: (_: void, { log }) => log("once") });
+    void pawl.work([noisy], { concurrency: 50 });
+    // Each standing call ends after a second, with results on their way.
+    const untilMs = performance.now() + 3.5 * libraryLimits.standMs;
+    const send = async (): Promise<void> => {
+      while (performance.now() < untilMs) await (await pawl.enqueue(noisy)).result();
+    };
+    await Promise.all(Array.from({ length: 20 }, send));
+    const texts = new Set<string>();
+    for await (const { execution_id: id } of client.executions.list({ job_type: "noisy" })) {
+      texts.add((await client.executions.logs(id)).map(({ text }) => text).join(""));
+    }
+    assert.deepEqual([...texts], ["info once\n"]);
   });
 
   await t.test("the parts of a standing call count against the token's rate", async (sub) => {

@@ -61,3 +61,18 @@ test("a handover doesn't wait for a batch", () => {
   cluster.settle();
   assert.deepEqual(cluster.leaders(), [spare]);
 });
+
+test("a leader that steps down while it withholds a batch has nothing left to do", () => {
+  const { leader } = busyCluster();
+  // Nothing is delivered. Whichever tick finds the quorum lost, a batch has just come due.
+  for (let nowMs = leader.nowMs; leader.core.status().role === "leader";) {
+    leader.core.hurry(undefined, Number.NEGATIVE_INFINITY);
+    for (let left = 2; left > 0; left--) {
+      leader.core.propose(Uint8Array.of(1), nowMs);
+      leader.core.take(nowMs);
+    }
+    leader.core.tick((nowMs += 50 * BATCH_MS));
+  }
+  leader.core.take();
+  assert.equal(leader.core.hasReady(), false);
+});

@@ -62,6 +62,7 @@ export class StandingCall implements StandingLink {
   private take: ((body: Uint8Array) => void) | undefined;
   /** The parts that came before the route listened. */
   private readonly early: Uint8Array[] = [];
+  private earlyBytes = 0;
 
   constructor(reply: StandingLink["reply"]) {
     this.reply = reply;
@@ -72,11 +73,13 @@ export class StandingCall implements StandingLink {
     for (const body of this.early.splice(0)) take(body);
   }
 
-  /** Returns false if too many parts are waiting. */
-  receive(body: Uint8Array): boolean {
-    if (this.take === undefined) return this.early.push(body) <= streamLimits.requestsMax;
-    this.take(body);
-    return true;
+  /** Most routes never listen. A part that is dropped stays unconfirmed, so the next call repeats it. */
+  receive(body: Uint8Array): void {
+    if (this.take !== undefined) return this.take(body);
+    this.earlyBytes += body.length;
+    // A copy, because the body would keep all that was read with it.
+    if (this.earlyBytes <= streamLimits.batchMaxBytes && this.early.length < streamLimits.requestsMax)
+      this.early.push(new Uint8Array(body));
   }
 }
 

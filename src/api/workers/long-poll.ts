@@ -71,7 +71,7 @@ export class TakeCalls {
     try {
       await this.storeProgress(request, call, screened.body);
       const asked = this.ask(request, { kind: "call", id: request.id, call });
-      if (link !== undefined) this.stand(request, call, screened.body, link);
+      if (link !== undefined) this.stand(request.id, screened.body, link);
       const verdict = await asked;
       assert(verdict.kind === "taken", "a call is taken or refused");
       if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
@@ -82,20 +82,23 @@ export class TakeCalls {
     }
   }
 
-  private stand(request: Request, call: TakeCall, { features, newest }: TakeBody, link: StandingLink): void {
+  private stand(id: number, { features, newest }: TakeBody, link: StandingLink): void {
     const body = { ...(features && { features }), ...(newest && { newest }) };
-    this.standing.set(request.id, (verdict) => link.reply(replyJson(replyFrom(body, verdict, this.parts.system.wallMs()))));
-    link.listen((bytes) => void this.passResults(request, call, body, bytes).catch(ignoreRefusal));
+    this.standing.set(id, (verdict) => link.reply(replyJson(replyFrom(body, verdict, this.parts.system.wallMs()))));
+    link.listen((bytes) => {
+      try {
+        this.passResults(id, body, bytes);
+      } catch (error) {
+        // These results stay unconfirmed. The worker's next call has them again, and is told what is wrong.
+        if (!(error instanceof PawlError)) throw error;
+      }
+    });
   }
 
-  private async passResults({ id, ended }: Request, { worker }: TakeCall, first: Partial<TakeBody>, bytes: Uint8Array): Promise<void> {
-    const body = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
-    const results = resultsFrom(body.results ?? [], first);
-    if (body.results?.some((sent, at) => hasMoreToStore(sent, results[at])) === true) {
-      if (this.openCount >= limits.takeCallsMax) return;
-      this.openCount++;
-      await this.storeProgress({ id: ++this.lastId, ended }, { worker, results }, body).finally(() => this.openCount--);
-    }
+  /** A result that brings more, such as output, is left to the next call. That call repeats what is unconfirmed, and would store it twice. */
+  private passResults(id: number, first: Partial<TakeBody>, bytes: Uint8Array): void {
+    const { results: sent = [] } = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
+    const results = resultsFrom(sent, first).filter((result, at) => !hasMoreToStore(sent[at] as SentResult, result));
     this.core.tell({ kind: "results", id, results });
     if (this.sinks.size > 0) for (const { token } of results) this.sinks.delete(token);
   }
@@ -167,11 +170,7 @@ export class TakeCalls {
     this.settle({ id, ...verdict });
   }
 
-  private async storeProgress(
-    request: Request,
-    call: Pick<TakeCall, "worker" | "results">,
-    { running = [], results = [] }: Partial<TakeBody>,
-  ): Promise<void> {
+  private async storeProgress(request: Request, call: TakeCall, { running = [], results = [] }: Partial<TakeBody>): Promise<void> {
     const sent = [...running.filter(showsProgress), ...results.filter((one, at) => hasMoreToStore(one, call.results[at]))];
     const inSteps = running.filter(({ current_step: step }) => step !== undefined && isValidStep(step));
     if (sent.length + inSteps.length === 0) return;
@@ -226,11 +225,6 @@ export class TakeCalls {
 
 function hasMoreToStore(sent: SentResult, result: CallResult | undefined): boolean {
   return showsProgress(sent) || Boolean(result?.omission);
-}
-
-/** Later results that are refused stay unconfirmed. The worker's next call has them again, and is told what is wrong. */
-function ignoreRefusal(error: unknown): void {
-  if (!(error instanceof PawlError)) throw error;
 }
 
 function unavailable(text: string): CallVerdict {

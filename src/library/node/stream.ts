@@ -101,6 +101,8 @@ class MemberStream {
       const id = ++this.lastId;
       const standing = this.isExtended ? wanted : undefined;
       const giveUp = (): void => {
+        // No ping would ever show that this connection is dead.
+        if (this.options.isBulk) this.state = "retired";
         this.webSocket.send(streamMessage([id]));
         this.fail(id, new Error("no response in time"));
       };
