@@ -76,3 +76,19 @@ test("a leader that steps down while it withholds a batch has nothing left to do
   leader.core.take();
   assert.equal(leader.core.hasReady(), false);
 });
+
+test("a follower that is catching up is told the newest commit, so that it knows how stale it is", () => {
+  const cluster = new SimCluster({ voters: [["a"]], learners: ["b"] }, 1, { batchMs: BATCH_MS, appendMaxBytes: 1 });
+  for (const id of cluster.nodes.keys()) cluster.start(id);
+  cluster.run(5_000);
+  const [leader = assert.fail()] = cluster.leaders();
+  for (let left = 20; left > 0; left--) leader.core.propose(Uint8Array.of(1), leader.nowMs);
+  cluster.pump(leader);
+  const behind = leader.core.status().lastIndex - 10;
+  const commits = new Set<number>();
+  for (let flying = cluster.flying.shift(); flying !== undefined; flying = cluster.flying.shift()) {
+    if (flying.message.kind === "append" && flying.message.prevIndex >= behind) commits.add(flying.message.commit);
+    cluster.deliver(flying);
+  }
+  assert.deepEqual([...commits], [leader.status?.commit]);
+});
