@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { WebSocketServer } from "ws";
+import { WebSocketServer, type WebSocket } from "ws";
 import { StandingCall } from "../../src/api/stream/requests.ts";
 import { TransportError, type Transport } from "../../src/client/transport.ts";
 import { bufferedResponse } from "../../src/library/node/requests.ts";
@@ -31,8 +30,12 @@ test("a stream of large batches isn't used again after it has left one unanswere
     await (posts === before ? assert.rejects(sent, TransportError) : sent);
     return posts === before;
   };
-  while (!(await isStreamed())) await nextTurn();
-  assert.equal(await isStreamed(), false);
+  const connected = once(member, "connection");
+  for (let left = streamLimits.requestsBeforeUpgrade; left > 0; left--) await isStreamed();
+  const [socket] = (await connected) as [WebSocket];
+  socket.ping();
+  await once(socket, "pong");
+  assert.deepEqual([await isStreamed(), await isStreamed()], [true, false]);
 });
 
 test("a member keeps few bytes of parts that no route listens to", () => {

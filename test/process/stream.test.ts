@@ -8,6 +8,7 @@ import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import WebSocket from "ws";
 import type { TakeAnswer } from "../../src/client/take.ts";
+import type { Client } from "../../src/index.ts";
 import { connect, defineJob, defineWorkflow, type PawlConnection } from "../../src/library/index.ts";
 import { libraryLimits } from "../../src/limits/library.ts";
 import { streamLimits } from "../../src/limits/stream.ts";
@@ -106,6 +107,23 @@ async function checkStanding(t: TestContext, node: RealNode, token: string, revo
   assert.deepEqual([second.attempts.map(({ payload }) => payload), second.confirmed], [[2], [attempt]]);
   await revoke();
   assert.equal((await next())[0], 503);
+}
+
+async function checkOutput(node: RealNode, client: Client): Promise<void> {
+  await using pawl = connect({ servers: node.api, token: TOKEN, logger });
+  const noisy = defineJob("noisy", { run: (_: void, { log }) => log("once") });
+  void pawl.work([noisy], { concurrency: 50 });
+  // Each standing call ends after a second, with results on their way.
+  const untilMs = performance.now() + 3.5 * libraryLimits.standMs;
+  const send = async (): Promise<void> => {
+    while (performance.now() < untilMs) await (await pawl.enqueue(noisy)).result();
+  };
+  await Promise.all(Array.from({ length: 20 }, send));
+  const texts = new Set<string>();
+  for await (const { execution_id: id } of client.executions.list({ job_type: "noisy" })) {
+    texts.add((await client.executions.logs(id)).map(({ text }) => text).join(""));
+  }
+  assert.deepEqual([...texts], ["info once\n"]);
 }
 
 async function checkScript(t: TestContext, node: RealNode): Promise<void> {
@@ -211,22 +229,7 @@ test("a stream to one node", async (t) => {
     await checkStanding(sub, node, token, () => client.tokens.remove("worker"));
   });
 
-  await t.test("a busy worker's output is stored once", async () => {
-    await using pawl = connect({ servers: node.api, token: TOKEN, logger });
-    const noisy = defineJob("noisy", { run: (_: void, { log }) => log("once") });
-    void pawl.work([noisy], { concurrency: 50 });
-    // Each standing call ends after a second, with results on their way.
-    const untilMs = performance.now() + 3.5 * libraryLimits.standMs;
-    const send = async (): Promise<void> => {
-      while (performance.now() < untilMs) await (await pawl.enqueue(noisy)).result();
-    };
-    await Promise.all(Array.from({ length: 20 }, send));
-    const texts = new Set<string>();
-    for await (const { execution_id: id } of client.executions.list({ job_type: "noisy" })) {
-      texts.add((await client.executions.logs(id)).map(({ text }) => text).join(""));
-    }
-    assert.deepEqual([...texts], ["info once\n"]);
-  });
+  await t.test("a busy worker's output is stored once", () => checkOutput(node, client));
 
   await t.test("the parts of a standing call count against the token's rate", async (sub) => {
     const { token } = await client.tokens.add({ name: "slow-worker", grants: ["worker:run@default"], rate: 5 });

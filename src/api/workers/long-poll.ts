@@ -95,7 +95,7 @@ export class TakeCalls {
     });
   }
 
-  /** A result that brings more, such as output, is left to the next call. That call repeats what is unconfirmed, and would store it twice. */
+  /** The next call repeats what is unconfirmed, and would store output twice. So a result that brings such things is left to it. */
   private passResults(id: number, first: Partial<TakeBody>, bytes: Uint8Array): void {
     const { results: sent = [] } = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
     const results = resultsFrom(sent, first).filter((result, at) => !hasMoreToStore(sent[at] as SentResult, result));
