@@ -11,7 +11,7 @@ const JOBS = 40;
 const payload = { counted: [{ sku: "A-1", quantity: 2 }] };
 const preload = `--import ${join(import.meta.dirname, "payload-costs-preload.mjs")}`;
 
-test("only the member that is asked parses and writes a payload, once, and no lookup misses", async (t) => {
+test("only the member that is asked parses and writes a payload, at most once, and no lookup misses", async (t) => {
   const { nodes, folder, client } = await layOut(t, ["a", "b"]);
   const fileOf = (id: string): string => join(folder, `${id}.costs`);
   for (const node of nodes) node.start({ NODE_OPTIONS: preload, COSTS_FILE: fileOf(node.id) });
@@ -47,8 +47,9 @@ test("only the member that is asked parses and writes a payload, once, and no lo
       const lines = readFileSync(fileOf(node.id), "utf8").split("\n");
       const eachJob = (what: string): number => Math.floor(lines.filter((line) => line.startsWith(what)).length / JOBS);
       const said = `${way}, on ${node.id}: ${[...new Set(lines)].join(", ")}`;
-      // Reading a result first looks for it in the state.
-      assert.deepEqual(["parse", "write", "miss"].map(eachJob), node === asked ? [1, 1, Number(send === awaitResult)] : [0, 0, 0], said);
+      // A library's payload is stored as it came. Reading a result first looks for it in the state.
+      const expected = node === asked ? [send === post, send === post, send === awaitResult].map(Number) : [0, 0, 0];
+      assert.deepEqual(["parse", "write", "miss"].map(eachJob), expected, said);
       // These rows are read again only if a checkpoint came during the job's life.
       const own = /^read (?:def|together|note|ended)$/;
       assert.ok(lines.filter((line) => line.startsWith("read") && !own.test(line)).length < JOBS && eachJob("read") <= 4, said);
