@@ -189,6 +189,7 @@ describe("every kind of damage is found", () => {
     test(what, async () => {
       for (const seed of seeds(8)) {
         const rig = await Rig.make(seed, 6);
+        if (/cold row|x\//.test(what)) while (rig.keys("x/").length < 10) rig.checkpoint();
         await rig.round();
         damage(rig);
         await assert.rejects(() => rig.round(), isQuarantine(/pawl resync/), `${what}, seed ${seed}`);
