@@ -180,7 +180,8 @@ test("series on the command line", async (t) => {
   const env = { PAWL_SERVER: node.api, PAWL_TOKEN: TOKEN };
   const pawl = async (line: string, ...more: string[]): Promise<string> => {
     const { stdout, stderr } = await ranWith([...line.split(" "), ...more], { env, system: realSystem });
-    return stdout + stderr;
+    // An import shows its progress only on a slow machine.
+    return stdout + stderr.replaceAll(/^import: \[.*\n/gm, "");
   };
   const add = (id: string, flags: string): Promise<string> => pawl(`job add --id ${id} --type noop ${flags}`);
   const hasRun = (id: string): Promise<unknown> => until(`${id} has run`, WAIT_MS, async () => (await jobs.get(id)).end_time !== null);
