@@ -31,10 +31,11 @@ export interface System {
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
-/** Not performance.now(): its origin differs between threads, and a core's not-after is compared on the face's thread. */
+/** The origin of performance.now() differs between threads, and a core's not-after is compared on the face's thread. */
+const ORIGIN_MS = Math.max(...[1, 2, 3].map(() => Number(process.hrtime.bigint()) / 1e6 - performance.now()));
+
 function runsMs(): number {
-  const [seconds, nanoseconds] = process.hrtime();
-  return seconds * 1e3 + nanoseconds / 1e6;
+  return ORIGIN_MS + performance.now();
 }
 
 /** Together, what is wanted soon holds a turn of the loop no longer than this, and the longest single part of it. */

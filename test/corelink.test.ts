@@ -4,12 +4,15 @@ import { test } from "node:test";
 import { pino } from "pino";
 import type { Backend } from "../src/api/backend.ts";
 import { PawlError } from "../src/base/errors.ts";
+import { unpackChanges } from "../src/cluster/packed-changes.ts";
 import type { FaceToCore } from "../src/cluster/port.ts";
 import { CoreLink } from "../src/threads/corelink.ts";
 import type { System } from "../src/system.ts";
 import { OutputStore } from "../src/worker/outputs.ts";
 import { Vault } from "../src/worker/secrets/vault.ts";
 import { runnerWith, settled } from "./worker/fixtures.ts";
+
+const idsIn = (bytes: Uint8Array): number[] => unpackChanges(bytes, undefined).changes.map(({ id }) => id);
 
 /** A core that keeps what it is told, and answers what the test says. */
 class FakeCore extends EventEmitter {
@@ -25,7 +28,7 @@ class FakeCore extends EventEmitter {
 
   /** The ids of the changes in each message, and the kind of every other message. */
   get words(): readonly (readonly number[] | string)[] {
-    return this.told.map((message) => (message.kind === "changes" ? message.changes.map(({ id }) => id) : message.kind));
+    return this.told.map((message) => (message.kind === "changes" ? idsIn(message.bytes) : message.kind));
   }
 }
 
@@ -63,7 +66,8 @@ test("changes of one turn travel as one message, whatever microtasks lie between
   turn();
   turn();
   assert.deepEqual(core.words, [[1, 2], [3]]);
-  core.emit("message", { kind: "changed", outcomes: [1, 2, 3].map((id) => ({ id, reply: { status: "paused", index: id } })) });
+  const outcomes = [1, 3].map((id) => ({ id, reply: { status: "paused", index: id } }));
+  core.emit("message", { kind: "changed", allNew: [2, 2], outcomes });
   assert.deepEqual((await Promise.all([first, second, third])).map(({ index }) => index), [1, 2, 3]);
 });
 
@@ -74,14 +78,14 @@ test("what was asked for before the end goes to the core before the end does (C1
   await assert.rejects(pause(backend, "b"), { code: "unavailable", outcome: "rejected" });
   turn();
   assert.deepEqual(core.words, [[1], "hand_over"]);
-  core.emit("message", { kind: "changed", outcomes: [{ id: 1, reply: { status: "paused", index: 7 } }] });
+  core.emit("message", { kind: "changed", allNew: [], outcomes: [{ id: 1, reply: { status: "paused", index: 7 } }] });
   assert.equal((await before).index, 7);
 
   const other = linked();
   const late = pause(other.backend, "a");
   const stopped = other.link.stop();
   assert.deepEqual(other.core.words, [[1], "stop"]);
-  other.core.emit("message", { kind: "changed", outcomes: [{ id: 1, reply: { status: "paused", index: 8 } }] });
+  other.core.emit("message", { kind: "changed", allNew: [], outcomes: [{ id: 1, reply: { status: "paused", index: 8 } }] });
   other.core.emit("message", { kind: "stopped" });
   await stopped;
   assert.equal((await late).index, 8);

@@ -52,34 +52,44 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
       method: "POST", path: `${PREFIX}/jobs/batch`, permission: "jobs:write", reach: "body", change: true, audit: "command",
       summary: "Submits jobs in bulk, and streams a result for each line",
       body: newJob, query: bulkQuery, answers: { 200: answers.bulk }, contentType: NDJSON,
-      handle: async ({ body, query, origin, caller, header }) => {
+      handle: ({ body, query, origin, caller, header }) => {
         const mode = modeOf(query);
         const isFixed = fixedTimes(mode, header);
         const request = { backend, system, query, mode, origin, caller, inNodeTime: toNodeTime(backend, header), isFixed };
         if (mode !== undefined && Number(header("content-length")) <= limits.bulkSmallMaxBytes) return answerAtOnce(request, body);
         if (!(body instanceof BodyStream)) return answerAtOnce(request, body, { window, open });
-        const answer = open.stream(caller.name, () => new BatchStream(system, () => body.leave()));
-        const list = new ListOfJobs(request, answer, window);
-        const running = list.run(body);
-        // Proxies such as nginx stop sending the body once the response begins. Until then, the results wait (B4).
-        if (header(FORWARDED_FOR) !== undefined) await list.bodyRead.promise;
-        void running.then(() => answer.finish(), (error: unknown) => breakOff(answer, error));
-        return { body: answer, contentType: NDJSON, headers: { "x-accel-buffering": "no" } };
+        return answerInParts(request, body, { window, open }, header(FORWARDED_FOR) !== undefined);
       },
     }),
   ];
+}
+
+type Shares = { readonly window: BulkWindow; readonly open: FairShare };
+
+async function answerInParts(request: Parts, body: BodyStream, { window, open }: Shares, isProxied: boolean): Promise<Result> {
+  const answer = open.stream(request.caller.name, () => new BatchStream(request.system, () => body.leave()));
+  const bodyRead = Promise.withResolvers<void>();
+  const running = new ListOfJobs(request, answer, window).run(body, bodyRead.resolve);
+  // Proxies such as nginx stop sending the body once the response begins. Until then, the results wait (B4).
+  if (isProxied) await bodyRead.promise;
+  void running.then(() => answer.finish(), (error: unknown) => breakOff(answer, error));
+  return { body: answer, contentType: NDJSON, headers: { "x-accel-buffering": "no" } };
 }
 
 /**
  * A small batch, like those of the job library, counts as an ordinary request: hundreds of processes may each have one open. A large one
  * from a stream takes its place among the other lists.
  */
-async function answerAtOnce(request: Parts, body: ListBody, ofLarge?: { window: BulkWindow; open: FairShare }): Promise<Result> {
+async function answerAtOnce(request: Parts, body: ListBody, ofLarge?: Shares): Promise<Result> {
   const bytes = body instanceof BodyStream ? await body.readAll().finally(() => body.leave()) : body;
   let text = "";
   const list = new ListOfJobs(request, { destroyed: false, push: (lines) => (text += lines) }, ofLarge?.window);
   const release = ofLarge?.open.take(request.caller.name, 1, (why) => list.displace(why));
-  await list.runWhole(bytes).finally(release);
+  try {
+    await list.runWhole(bytes);
+  } finally {
+    release?.();
+  }
   // As after a 503, the library should open a new stream, which a load balancer may give to another member.
   if (list.isUnavailable && !(body instanceof BodyStream)) return { body: text, contentType: NDJSON, headers: { connection: "close" } };
   return { body: text, contentType: NDJSON };
@@ -112,7 +122,6 @@ type Sent = { readonly read: ReadChunk; readonly reply: BatchReply } | { readonl
 const nothingRefused: BatchReply = { indexOf: () => 0, refused: [] };
 
 class ListOfJobs {
-  readonly bodyRead = Promise.withResolvers<void>();
   private readonly answer: Output;
   private readonly window: BulkWindow | undefined;
   private readonly parts: Parts;
@@ -156,12 +165,12 @@ class ListOfJobs {
   }
 
   /** A refusal becomes the last line. Any other error is thrown. */
-  async run(body: BodyStream): Promise<void> {
+  async run(body: BodyStream, bodyRead?: () => void): Promise<void> {
     this.body = body;
     let isWhole = true;
     const cutter = new ChunkCutter(this.cursor, this.chunkLinesMax);
     const broken = await this.takeAll(body, cutter).then((whole) => void (isWhole = whole), (error: unknown) => error);
-    this.bodyRead.resolve();
+    bodyRead?.();
     cutter.release();
     await Promise.all(this.untold);
     this.end(broken, isWhole);
@@ -173,7 +182,7 @@ class ListOfJobs {
     if (chunk === undefined) return this.run(new BodyStream(Readable.from([bytes], { objectMode: false }), this.parts.system));
     try {
       const parsed = await this.parse(chunk);
-      const read = await withKnownSecrets(this.parts.backend, parsed, chunk.bytes);
+      const read = parsed.mayUseSecrets ? await withKnownSecrets(this.parts.backend, parsed, chunk.bytes) : parsed;
       if (this.window !== undefined) await this.window.enter();
       if (this.displaced !== undefined) {
         this.window?.left(undefined);
@@ -258,42 +267,35 @@ class ListOfJobs {
     return (read) => ({ ...origin, key: `${origin.key}#${firstLine}`, bodyHash: chunkHash(own, read) });
   }
 
+  /** Settles with the reply or with what went wrong. A core that has no room is asked again, for a while. */
   private async sendWithin(read: ReadChunk, originOf: OriginOf): Promise<Sent> {
-    const { window, parts: { system, query } } = this;
-    if (query.dry_run === true) {
+    const { window, parts: { backend, system, query, mode } } = this;
+    if (query.dry_run === true || read.batch === undefined) {
       window?.left(undefined);
       return { read, reply: nothingRefused };
     }
-    const sinceMs = system.monotonicMs();
-    const reply = await this.send(read, originOf(read));
-    const sent = "error" in reply ? reply : { read, reply };
-    if ("error" in sent) {
-      this.hasBroken = true;
-      window?.failed();
-    } else window?.left(this.isLarge(read) ? system.monotonicMs() - sinceMs : undefined);
-    return sent;
+    const [sinceMs, origin] = [system.monotonicMs(), originOf(read)];
+    for (let delayMs: number = limits.bulkRetryMinMs; ; delayMs = Math.min(2 * delayMs, limits.bulkRetryMaxMs)) {
+      try {
+        const reply = await submitBatch(backend, read.batch, mode, origin);
+        window?.left(this.isLarge(read) ? system.monotonicMs() - sinceMs : undefined);
+        return { read, reply };
+      } catch (error) {
+        const hasNoRoom = error instanceof PawlError && error.code === "overloaded" && error.outcome === "rejected";
+        if (!hasNoRoom || this.failure !== undefined || system.monotonicMs() + delayMs > sinceMs + limits.bulkPatienceMs) {
+          this.hasBroken = true;
+          window?.failed();
+          return { error };
+        }
+      }
+      const variedMs = delayMs * (0.5 + system.random() / 2);
+      await new Promise<void>((resolve) => void system.after(variedMs, resolve));
+    }
   }
 
   /** Half of what a chunk may be: the last one of a list may be done much sooner than others. */
   private isLarge({ places, batch }: ReadChunk): boolean {
     return 2 * places.length >= this.chunkLinesMax || 2 * (batch?.length ?? 0) >= limits.bulkChunkMaxBytes;
-  }
-
-  /** Settles with the reply or with what went wrong. A core that has no room is asked again, for a while. */
-  private async send({ batch }: ReadChunk, origin: ChangeOrigin): Promise<BatchReply | { readonly error: unknown }> {
-    const { backend, system, mode } = this.parts;
-    if (batch === undefined) return nothingRefused;
-    const giveUpMs = system.monotonicMs() + limits.bulkPatienceMs;
-    for (let delayMs: number = limits.bulkRetryMinMs; ; delayMs = Math.min(2 * delayMs, limits.bulkRetryMaxMs)) {
-      try {
-        return await submitBatch(backend, batch, mode, origin);
-      } catch (error) {
-        const hasNoRoom = error instanceof PawlError && error.code === "overloaded" && error.outcome === "rejected";
-        if (!hasNoRoom || this.failure !== undefined || system.monotonicMs() + delayMs > giveUpMs) return { error };
-      }
-      const variedMs = delayMs * (0.5 + system.random() / 2);
-      await new Promise<void>((resolve) => void system.after(variedMs, resolve));
-    }
   }
 
   /** In the order of the chunks (B2). Behind one that failed, even one that was done only makes the outcome unknown. */

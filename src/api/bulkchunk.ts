@@ -37,11 +37,15 @@ export type ReadChunk = {
   /** Some run after others, which may stand on earlier lines. */
   readonly hasFollowers: boolean;
   readonly hasTraces: boolean;
+  /** A job that had a template can't refer to a secret. */
+  readonly mayUseSecrets: boolean;
 };
 
 const NEWLINE = 0x0a;
 /** Lines are decoded together until they have so many bytes. */
 const TEXT_BYTES = 32 * 1024;
+
+const UNASKED_MAX_BYTES = 8 * 1024;
 
 const checked = bodyCheck(newJob, "the line", submissionOf);
 /** One serves all chunks that are read in one go. */
@@ -58,6 +62,7 @@ export async function readChunk(
   const places: number[] = [];
   let hasFollowers = false;
   let hasTraces = false;
+  let mayUseSecrets = false;
   const check = (text: string, line: number): { body: NewJobBody; ownId: string; spec: JobSpec } => {
     const body = checkedJobBody(parseText(text, "the line"), checked, backend, nowMs, mode?.declaresType);
     const ownId = body.job_id ?? idOfLine(line);
@@ -68,10 +73,13 @@ export async function readChunk(
   const writer = idleWriter ?? new BulkWriter();
   idleWriter = undefined;
   writer.begin();
+  let unaskedBytes = typeof lines[0] === "object" && bytes.length <= UNASKED_MAX_BYTES ? 0 : UNASKED_MAX_BYTES;
   for (let place = 0; place < lines.length; place++) {
-    const waiting = turn?.();
+    // A line that fits a template costs less than a look at the clock.
+    const waiting = mayUseSecrets || unaskedBytes >= UNASKED_MAX_BYTES ? turn?.() : undefined;
     if (waiting !== undefined) await waiting;
     const line = lines[place];
+    unaskedBytes = (unaskedBytes >= UNASKED_MAX_BYTES ? 0 : unaskedBytes) + (line?.length ?? 0);
     try {
       if (tooLong.includes(firstLine + place)) throw new PawlError("too_large", `the line is longer than ${limits.bodyMaxBytes} bytes`);
       let hasTrace = typeof line === "object" ? addByTemplate(writer, line, firstLine + place, reading) : undefined;
@@ -79,6 +87,7 @@ export async function readChunk(
         const { body, ownId, spec } = check(textOf(typeof line === "object" ? decoded(line) : line), firstLine + place);
         checkMayMake(caller, spec);
         writer.add(ownId, spec, isFixed?.(body, firstLine + place));
+        mayUseSecrets = true;
         hasFollowers ||= spec.schedule.kind === "after";
         hasTrace = body.traceparent !== undefined;
       }
@@ -90,7 +99,8 @@ export async function readChunk(
     }
   }
   idleWriter = writer;
-  return { firstLine, lastLine, refusals, places, batch: places.length === 0 ? undefined : writer.take(), hasFollowers, hasTraces };
+  const batch = places.length === 0 ? undefined : writer.take();
+  return { firstLine, lastLine, refusals, places, batch, hasFollowers, hasTraces, mayUseSecrets };
 }
 
 /** By which a chunk is known when it comes again: the hash of its bytes, and which of its lines this node would hand to the core. */
@@ -152,15 +162,15 @@ export function resultsOf(read: ReadChunk, reply: BatchReply, all: boolean, mode
   const lines = lastLine - firstLine + 1;
   // Ids are read back from the batch: as strings, they would outlive V8's young generation while the chunk waits.
   const bulk = all && batch !== undefined ? new Bulk(batch) : undefined;
-  const refusals = new Map(read.refusals);
-  for (const refused of reply.refused) refusals.set(places[refused.at] ?? 0, worded(refused));
-  const found = new Map(reply.existing?.map((each) => [each.at, each]));
+  const refusedInCore = reply.refused.map((refused) => [places[refused.at] ?? 0, worded(refused)] as const);
+  const refusals = refusedInCore.length === 0 ? read.refusals : new Map([...read.refusals, ...refusedInCore]);
+  const found = reply.existing?.length ? new Map(reply.existing.map((each) => [each.at, each])) : undefined;
   let text = "";
   for (let place = 0, at = 0; place < lines; place++) {
     const refusal = refusals.size === 0 ? undefined : refusals.get(place);
     if (refusal !== undefined) text += `{"line":${firstLine + place},"error":${JSON.stringify(shown(refusal))}}\n`;
-    else if (bulk !== undefined && mode !== undefined && (mode.ifExists !== "keep" || found.has(at))) {
-      const accepted = presentAccepted(bulk.jobId(at), mode, found.get(at), reply.indexOf(at));
+    else if (bulk !== undefined && mode !== undefined && (mode.ifExists !== "keep" || found?.has(at))) {
+      const accepted = presentAccepted(bulk.jobId(at), mode, found?.get(at), reply.indexOf(at));
       text += `${JSON.stringify({ line: firstLine + place, ...accepted })}\n`;
     }
     // An id has no character that JSON would write otherwise.

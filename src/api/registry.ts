@@ -67,7 +67,8 @@ export type CallLink = {
 };
 
 export type StandingLink = {
-  /** Sends an interim reply. */
+  readonly quietMs: number;
+  /** Sends an interim reply, and keeps no reference to `body`. */
   reply(body: Uint8Array): void;
   /** `take` gets each further body of the caller's, once it is admitted, including those that came before. */
   listen(take: (body: Uint8Array) => void): void;

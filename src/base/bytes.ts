@@ -33,8 +33,8 @@ let slabAt = 0;
  * Zeroed bytes. Small ones are cut from one piece of memory with others that are made at the same time: a buffer of its own costs a
  * microsecond to make and to collect. It holds all of that piece, so this is for what soon goes again; its `buffer` is not its own.
  */
-export function smallBytes(length: number): Uint8Array<ArrayBuffer> {
-  if (length > SLAB_PART_MAX_BYTES) return new Uint8Array(length);
+export function smallBytes(length: number, isZeroed = true): Uint8Array<ArrayBuffer> {
+  if (length > SLAB_PART_MAX_BYTES) return isZeroed ? new Uint8Array(length) : new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
   if (slabAt + length > slab.length) {
     slab = new Uint8Array(SLAB_BYTES);
     slabAt = 0;
@@ -322,9 +322,9 @@ export function utf8Text(value: Uint8Array): string {
   return text.decode(value);
 }
 
-/** The result has a buffer of its own, which isn't zeroed first. */
+/** A result of more than a few kilobytes has a buffer of its own. */
 export function joinBytes(first: Uint8Array, second: Uint8Array): Uint8Array<ArrayBuffer> {
-  const joined = new Uint8Array(Buffer.allocUnsafeSlow(first.length + second.length).buffer);
+  const joined = smallBytes(first.length + second.length, false);
   joined.set(first);
   joined.set(second, first.length);
   return joined;

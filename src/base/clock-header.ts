@@ -12,6 +12,7 @@ export function clockHeaders(readMs: number | undefined, lines?: string): Record
 
 /** An unreadable header is ignored, as older versions ignore every one. */
 export function parseClockHeader(text: string | null | undefined): ClockReading | undefined {
-  const [, reading, lines] = /^(-?\d{1,14})(?:; ?lines=([01]+))?$/.exec(text ?? "") ?? [];
+  if (!text) return undefined;
+  const [, reading, lines] = /^(-?\d{1,14})(?:; ?lines=([01]+))?$/.exec(text) ?? [];
   return reading === undefined ? undefined : { readMs: Number(reading), lines };
 }

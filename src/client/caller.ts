@@ -225,7 +225,7 @@ export class Caller {
     const { maybeDone } = sending;
     if (watch === undefined || hedging === undefined) return this.send(call, sending, server, call.signal);
     return HedgedTry.run(watch, {
-      hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, isFinal: isFinalFailure,
+      hedging, servers, server, waitMs: call.waitMs ?? 0, signal: call.signal, standing: call.standing, isFinal: isFinalFailure,
       isTooLarge: () => (sending.bodyLength ?? 0) > silenceLimits.copiedBodyMax,
       isProof: (failure) => provesNothingDone(call.path, failure),
       send: (to, signal, isCopy) => {

@@ -4,6 +4,7 @@
 import { PawlError } from "../base/errors.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { Alternative, SilenceWatch, Watched } from "./silence.ts";
+import type { StandingCall } from "./transport.ts";
 
 /** A worker's call is never copied. It fails instead, and the worker builds the next one anew. */
 export type Hedging = "read" | "change" | "switch";
@@ -17,6 +18,7 @@ export type HedgedCall<T> = {
   readonly server: string;
   readonly waitMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly standing?: StandingCall | undefined;
   /** Known once the first request has been sent. */
   isTooLarge(): boolean;
   isFinal(failure: PawlError): boolean;
@@ -103,7 +105,7 @@ export class HedgedTry<T> {
   private send(server: string): void {
     const { call, watch } = this;
     const stop = spare.pop() ?? new AbortController();
-    const watched = watch.add(server, call.waitMs, (alternative) => this.leave(server, alternative));
+    const watched = watch.add(server, call.waitMs, (alternative) => this.leave(server, alternative), call.standing);
     const at = this.copies.push({ stop, watched }) - 1;
     this.outcomes.push(undefined);
     if (call.signal?.aborted === true) this.abortOpen();

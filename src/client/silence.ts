@@ -6,7 +6,7 @@ import { CALL_HEADER, COPIES_HEADER } from "../base/call-copies.ts";
 import { silenceLimits } from "../limits/silence.ts";
 import type { System, Timer } from "../system.ts";
 import type { Renewal } from "./renewable.ts";
-import type { Transport, TransportResponse } from "./transport.ts";
+import type { StandingCall, Transport, TransportResponse } from "./transport.ts";
 import { LEADER_HEADER } from "../protocol/stream.ts";
 
 const { tickMs, overdueMs, checkMs, checksMin, checksMax, avoidMs, copiesMax, copyEarnedMs } = silenceLimits;
@@ -25,6 +25,7 @@ export type Watched = {
   /** Set once its member may be silent. From then on, `leave` is called at every tick. */
   alternative: Alternative | undefined;
   leave(alternative: Alternative): void;
+  readonly standing: StandingCall | undefined;
 };
 
 type Check = {
@@ -70,8 +71,8 @@ export class SilenceWatch {
     this.leader = new LeaderSearch(options, CHECK_PATH);
   }
 
-  add(server: string, waitMs: number, leave: Watched["leave"]): Watched {
-    const request = { server, ageMs: 0, checkAtMs: waitMs + overdueMs, alternative: undefined, leave };
+  add(server: string, waitMs: number, leave: Watched["leave"], standing?: StandingCall): Watched {
+    const request = { server, ageMs: 0, checkAtMs: waitMs + overdueMs, alternative: undefined, leave, standing };
     this.watched.add(request);
     this.schedule();
     return request;
@@ -153,7 +154,10 @@ export class SilenceWatch {
   }
 
   private tick(passedMs: number): void {
-    for (const request of this.watched) request.ageMs += passedMs;
+    for (const request of this.watched) {
+      request.ageMs += passedMs;
+      if (request.standing?.hasNews() === true) request.checkAtMs = request.ageMs + request.standing.quietMs + overdueMs;
+    }
     for (const check of this.checks.values()) {
       check.ageMs += passedMs;
       this.judge(check);

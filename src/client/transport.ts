@@ -25,10 +25,14 @@ export type TransportRequest = {
 };
 
 export type StandingCall = {
+  /** After an interim reply, the next reply is due within this time. */
+  readonly quietMs: number;
   /** The call stands. `send` adds a body to it, which is lost if the call has ended. */
   opened(send: (body: string) => void): void;
   /** An interim reply has come. */
   replied(text: string): void;
+  /** Whether one has come since this was last asked. */
+  hasNews(): boolean;
 };
 
 export type TransportResponse = {

@@ -3,11 +3,13 @@
 
 import type { CallReply } from "../worker/remote/calls.ts";
 import { packReplies } from "./workers/call-replies.ts";
+import { isAllNew } from "./packed-changes.ts";
 import type { ChangeOutcome, CoreToFace } from "./port.ts";
 
 export class PendingReplies {
   private readonly post: (message: CoreToFace) => void;
   private outcomes: ChangeOutcome[] = [];
+  private allNew: number[] = [];
   private replies: CallReply[] = [];
 
   constructor(post: (message: CoreToFace) => void) {
@@ -16,7 +18,8 @@ export class PendingReplies {
 
   addOutcome(outcome: ChangeOutcome): void {
     this.schedule();
-    this.outcomes.push(outcome);
+    if (outcome.reply !== undefined && isAllNew(outcome.reply)) this.allNew.push(outcome.id, outcome.reply.index);
+    else this.outcomes.push(outcome);
   }
 
   addReply(reply: CallReply): void {
@@ -25,13 +28,20 @@ export class PendingReplies {
   }
 
   private schedule(): void {
-    if (this.outcomes.length + this.replies.length === 0) queueMicrotask(() => this.send());
+    if (this.isEmpty) queueMicrotask(() => this.send());
+  }
+
+  private get isEmpty(): boolean {
+    return this.outcomes.length + this.allNew.length + this.replies.length === 0;
   }
 
   send(): void {
-    const { outcomes, replies } = this;
-    if (outcomes.length + replies.length === 0) return;
-    [this.outcomes, this.replies] = [[], []];
-    this.post({ kind: "changed", outcomes, replies: packReplies(replies) });
+    if (this.isEmpty) return;
+    const { outcomes, allNew } = this;
+    const replies = packReplies(this.replies);
+    this.outcomes = [];
+    this.allNew = [];
+    this.replies = [];
+    this.post(outcomes.length === 0 ? { kind: "changed", allNew, replies } : { kind: "changed", allNew, replies, outcomes });
   }
 }

@@ -319,11 +319,11 @@ export class LeaderDesk {
     // Nodes send again what no entry has: more than this is only copies of what waits already.
     if (this.resultsWaiting >= limits.resultsWaitingMax) return;
     const item = new ResultCursor(items);
-    const early = new ResultWriter(() => true);
+    let early: ResultWriter | undefined;
     while (item.next()) {
       if (item.text.length > limits.resultMaxBytes && this.bytesWaiting() >= limits.resultsWaitingMaxBytes) continue;
       if (item.token > this.state.tokenCounter) {
-        early.copy(item, item.startAtMs, item.endAtMs);
+        (early ??= new ResultWriter(() => true)).copy(item, item.startAtMs, item.endAtMs);
         continue;
       }
       const slot = live.find(item.sequence);
@@ -368,7 +368,7 @@ export class LeaderDesk {
       const outcome = item.outcome === resultOutcome.gaveUp ? resultOutcome.failed : item.outcome;
       this.addResult(item.sequence, item.token, withCause(outcome, item.cause), startAtMs, endAtMs, retryAtMs, item.text);
     }
-    if (early.count > 0) this.keepEarly(from, early);
+    if (early !== undefined) this.keepEarly(from, early);
   }
 
   private bytesWaiting(): number {

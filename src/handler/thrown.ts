@@ -17,12 +17,20 @@ export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
   const mark = (name: symbol): unknown => orElse(() => (thrown as Record<symbol, unknown>)[name], undefined);
   if (mark(IS_UNREADABLE) === true)
     return { ok: false, error, waitMs: limits.unreadablePauseMaxMs, isGivenBack: true, cause: "unreadable" };
-  output.write("log", `error ${orElse(() => (typeof thrown === "string" ? thrown : inspect(thrown, { depth: CAUSES_MAX })), error)}\n`);
+  output.write("log", `error ${orElse(() => traceOf(thrown), error)}\n`);
   if (mark(IS_FINAL) === true) return { ok: false, error, isFinal: true };
   const waitMs = mark(WAIT_MS);
   const isCut = typeof waitMs === "number" && waitMs > limits.retryAfterMaxMs && mark(IS_UNCOUNTED) !== true;
   if (isCut) output.write("log", `warn ${DELAY_CUT}\n`);
   return typeof waitMs === "number" && waitMs > 0 ? { ok: false, error, waitMs } : { ok: false, error };
+}
+
+/** Of an ordinary error, `inspect` would show only the stack, and take as long again as making it. */
+function traceOf(thrown: unknown): string {
+  if (typeof thrown === "string") return thrown;
+  const isOrdinary = thrown instanceof Error && Object.getPrototypeOf(thrown) === Error.prototype && Reflect.ownKeys(thrown).length === 2;
+  const isWhole = isOrdinary && thrown.stack?.startsWith(`Error: ${thrown.message}\n    at `) === true;
+  return isWhole ? (thrown.stack as string) : inspect(thrown, { depth: CAUSES_MAX });
 }
 
 /** Returns an error's message followed by those of its inner errors and causes, since "fetch failed" alone explains nothing. */

@@ -107,12 +107,11 @@ export type UpstreamRun = {
 };
 
 const scratch = new ByteWriter(1_024);
-const LENGTH_BYTES = 4;
 
 /** Encodes the details as JSON. Reuses one writer to save allocations, because every run in a chain stores such a row. */
 export function encodeAbout(about: About): Uint8Array {
-  scratch.string(JSON.stringify(about));
-  return scratch.copy().subarray(LENGTH_BYTES);
+  scratch.text(JSON.stringify(about));
+  return scratch.copy();
 }
 
 export function decodeAbout(value: Uint8Array): About {

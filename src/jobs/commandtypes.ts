@@ -268,5 +268,5 @@ export type StartNew = {
   readonly most: number;
   readonly sessions: readonly number[];
   /** For each job type, which of `sessions` call it light, as one bit each. From state version 5 on. */
-  readonly light?: ReadonlyMap<string, number>;
+  readonly light?: ReadonlyMap<string, number> | undefined;
 };

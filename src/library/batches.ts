@@ -48,6 +48,7 @@ type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: numbe
 const LINE_END = "}\n";
 const NO_BYTES = new Uint8Array(0);
 const scratch = new ByteWriter(4_096, limits.bulkChunkMaxBytes);
+const SUBMITTED: CreateReply = { status: "submitted" };
 const KEEP = "?if_exists=keep&";
 
 class JobBatches {
@@ -196,7 +197,12 @@ async function readReplies(
 ): Promise<(CreateReply | PawlError)[] | PawlError> {
   const replies: (CreateReply | PawlError)[] = [];
   let last: Line | undefined;
-  for (const text of (await textOf(response)).trimEnd().split("\n")) {
+  const whole = typeof response.text === "string" ? response.text : await textOf(response);
+  if (whole.endsWith(`"submitted":${count},"refused":0,"existing":0}\n`) && !whole.includes('"receipt"')) {
+    while (replies.length < count) replies.push(SUBMITTED);
+    return replies;
+  }
+  for (const text of whole.trimEnd().split("\n")) {
     last = parseObject(text) as Line;
     if (last.line !== undefined && replies.push(last.error === undefined ? last : errorOf(last.error, maybeDone)) === count) return replies;
   }

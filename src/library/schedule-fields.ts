@@ -48,8 +48,15 @@ export function isRecurring(options: ScheduleOptions): boolean {
   return RECURRING.some((name) => options[name] !== undefined);
 }
 
+/** As most calls have. `for...in` skips the getters of a class. */
+function hasOnlyKey(options: object): boolean {
+  for (const name in options) if (name !== "key") return false;
+  return Object.getPrototypeOf(options) === Object.prototype;
+}
+
 /** A job that is due now gets no time, so that the cluster's clock decides. */
 export function timeFields(options: EnqueueOptions, nowMs: number): WireFields {
+  if (hasOnlyKey(options)) return {};
   const [first, second] = TIMES.filter((name) => options[name] !== undefined);
   if (second !== undefined) throw invalid(second, `can't be combined with \`${first}\``);
   // Reject an undefined time such as `{ at: undefined }`, except for `in`. It is probably a mistake, and the job would run immediately.

@@ -26,6 +26,11 @@ export const workerLimits = {
    * run results and commit notifications until then, so that they travel with that change's log entry.
    */
   callerReturnMs: 10,
+  /** While nothing waits for results, the main thread gathers this many parts of standing calls, for at most this long. */
+  heldPartsMax: 16,
+  heldPartsMs: 8,
+  /** While attempts and results keep coming, a standing call lasts this long, or for its wait if that is longer. */
+  standMaxMs: 4_000,
   /** A batch of more than this many bytes goes to the core thread at once, without waiting for other changes. */
   callerBatchBytes: 8_192,
   /** For this long after a caller begins to wait for a result, the leader holds none back. */
@@ -34,6 +39,8 @@ export const workerLimits = {
    * A job can start in the same log entry that creates it. The entry lists at most this many node sessions as candidates to run such jobs.
    */
   startNewSessionsMax: 32,
+  /** Of sessions that are alike, it offers two for each job, and at least this many. */
+  startNewAlikeMin: 4,
   /** How many job types a worker can call light, and how many such jobs of one entry it gets in a row. State versions fix the latter. */
   lightTypesMax: 4,
   lightGroupMax: 8,

@@ -2,13 +2,16 @@
 // JSON, and then the body. A response is the one that the HTTP route would give.
 // A worker's call can also stand: until its response, either side may send more parts of it.
 
+import { memoized } from "../base/kept.ts";
+import { RecentTexts } from "../base/recent-texts.ts";
+
 export const STREAM_PATH = "/api/v1/stream";
 /** Of a follower's response to a request that may use the stream: the leader's id. */
 export const LEADER_HEADER = "pawl-leader";
 
 /** In the response to the upgrade: the member takes standing calls and large batches. */
 export const EXTENDED_HEADER = "pawl-stream-extended";
-/** Of a request that asks to stand. */
+/** Of a request that asks to stand: for how many milliseconds either side may be quiet once it has had a reply. */
 export const STANDING_HEADER = "pawl-standing";
 export const MORE = "more";
 
@@ -22,6 +25,11 @@ export type StreamPartHead = readonly [id: number, more: typeof MORE];
 /** The routes that a job passes through: enqueues, a worker's calls, waits for results, and signals. */
 const ROUTES = /^\/api\/v1\/(?:jobs|jobs\/batch|results|workers\/[^/?]+\/take|(?:jobs|executions)\/[^/?]+\/signal)(?:\?|$)/;
 const NEWLINE = 0x0a;
+const LIST = 0x5b;
+const ZERO = 0x30;
+const ID_MAX_DIGITS = 15;
+const COMMA = 0x2c;
+const SHARED_HEAD_MAX_BYTES = 1_024;
 
 export function mayUseStream(url: string): boolean {
   return ROUTES.test(url);
@@ -37,16 +45,31 @@ export function streamMessage(head: StreamRequestHead | StreamResponseHead | Str
   return message;
 }
 
-/** Undefined unless the message starts with a list that starts with an id. */
-export function readStreamMessage(message: Buffer): { readonly head: readonly [number, ...unknown[]]; readonly body: Buffer } | undefined {
-  const end = message.indexOf(NEWLINE);
+type StreamMessage = { readonly head: readonly [number, ...unknown[]]; readonly body: Buffer };
+
+const recentEnds = new RecentTexts();
+const restOf = memoized(64, (text) => JSON.parse(`[${text}`) as readonly unknown[]);
+
+/** Undefined unless the message starts with a list that starts with an id. The head of a response is shared, so don't change it. */
+export function readStreamMessage(message: Buffer): StreamMessage | undefined {
+  let [id, at] = [0, 1];
+  for (; at <= ID_MAX_DIGITS && isDigit(message[at]); at++) id = 10 * id + (message[at] as number) - ZERO;
+  const end = message.indexOf(NEWLINE, at);
+  if (message[0] !== LIST || at === 1 || end < 0) return undefined;
+  const body = message.subarray(end + 1);
   try {
-    const head: unknown = JSON.parse(message.toString("utf8", 0, end));
-    if (!Array.isArray(head) || !Number.isSafeInteger(head[0])) return undefined;
-    return { head: head as [number, ...unknown[]], body: message.subarray(end + 1) };
+    // Only requests differ beyond their ids. Theirs go on with a path, and are changed by the member.
+    const isRepeated = message[at] === COMMA && (isDigit(message[at + 1]) || end === at + `,"${MORE}"]`.length);
+    if (isRepeated && end <= SHARED_HEAD_MAX_BYTES) return { head: [id, ...restOf(recentEnds.of(message, at + 1, end))], body };
+    const head = JSON.parse(message.toString("utf8", 0, end)) as [number];
+    return Number.isSafeInteger(head[0]) ? { head, body } : undefined;
   } catch {
     return undefined;
   }
+}
+
+function isDigit(byte = 0): boolean {
+  return byte >= ZERO && byte <= ZERO + 9;
 }
 
 export function areStreamHeaders(value: unknown): value is StreamHeaders {

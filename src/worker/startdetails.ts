@@ -7,7 +7,7 @@ import type { SpecSettings } from "../definition/spec.ts";
 import type { LastAttempt, StepsAtStart } from "../definition/steps.ts";
 import type { News, UpstreamRun } from "../jobs/about.ts";
 import type { Definition } from "../jobs/definition.ts";
-import { payloadJsonIn, settingsFrom, specFrom } from "../definition/stored.ts";
+import { settingsFrom, specFrom } from "../definition/stored.ts";
 import type { Alternative, PodTakeover } from "../jobs/pods/types.ts";
 import type { RunLogFields } from "./executor.ts";
 import { inputsOfRun } from "../definition/inputs.ts";
@@ -117,7 +117,7 @@ export function withOpenSecrets(
     const from = i === 0 ? 0 : (columns.ends[i - 1] as number);
     const input = new ByteReader(columns.bytes.subarray(from, end));
     const [jobId, specJson] = end === from ? [] : [input.string(), input.bytes()];
-    const about = input.left === 0 ? undefined : (JSON.parse(input.string()) as Besides);
+    const about = input.left === 0 ? undefined : (JSON.parse(input.string()) as StartAbout);
     if (jobId === undefined || specJson === undefined || about?.secrets === undefined) out.raw(columns.bytes.subarray(from, end));
     else {
       const { namespace } = settingsFrom(specJson);
@@ -137,18 +137,17 @@ export function withOpenSecrets(
 type HandlerFields = "steps" | "lastAttempt" | "continues" | "deliverOnce";
 type PodFields = "isPod" | "takeover" | "alternative";
 type RunFields = "upstream" | "news" | "clockMs" | "secrets" | "checkpoint" | "inputs" | "waitsForTarget" | "eventMs";
-type Besides = Pick<StartDetails, RunFields | HandlerFields | PodFields>;
+export type StartAbout = Pick<StartDetails, RunFields | HandlerFields | PodFields>;
 
-/** Undefined where there are none. With "json", the payload is the bytes of its JSON. */
-export function detailsOf(columns: DetailColumns, i: number, sequence: number, form?: "json"): StartDetails | undefined {
+/** Undefined where there are none. */
+export function detailsOf(columns: DetailColumns, i: number, sequence: number): StartDetails | undefined {
   if (!hasDetails(columns, i)) return undefined;
   const input = new ByteReader(columns.bytes, i === 0 ? 0 : columns.ends[i - 1]);
   const jobId = input.string();
   const specJson = input.bytes();
-  const parsed = form === "json" ? undefined : specFrom(specJson);
-  const spec = parsed ?? settingsFrom(specJson);
-  const payload = parsed ? parsed.payload : payloadJsonIn(specJson);
-  const about = input.at < (columns.ends[i] as number) ? (JSON.parse(input.string()) as Besides) : undefined;
+  const spec = specFrom(specJson);
+  const { payload } = spec;
+  const about = input.at < (columns.ends[i] as number) ? (JSON.parse(input.string()) as StartAbout) : undefined;
   const { namespace, labels, traceparent, class: { delivery, resources, heartbeatMs } } = spec;
   const deliverOnce = delivery === "at_most_once";
   const details: { -readonly [Key in keyof StartDetails]: StartDetails[Key] } = {

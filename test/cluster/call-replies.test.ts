@@ -6,23 +6,24 @@ import { packReplies, unpackReplies } from "../../src/cluster/workers/call-repli
 import type { CallReply } from "../../src/worker/remote/calls.ts";
 
 function taken(id: number, count: number): CallReply {
-  const from = (first: number): number[] => Array.from({ length: count }, (_, at) => first + id + at);
-  const starts = {
-    count,
-    notAfterMs: 1_500.5,
-    typeNames: ["mail"],
-    sequences: Float64Array.from(from(2 ** 40)),
-    tokens: Float64Array.from(from(2 ** 52)),
-    attempts: Uint16Array.from(from(1)),
-    scheduledAtMs: Float64Array.from(from(1.8e12)),
-    timeoutsMs: Float64Array.from(from(60_000)),
-    types: new Uint16Array(count),
-    details: { idSpace: "abc", ends: Uint32Array.from(from(70_000)), bytes: Uint8Array.from(from(200)) },
-  };
-  return { id, kind: "taken", starts, cancel: [7], mayLeave: false };
+  const list = Array.from({ length: count }, (_, at) => ({
+    token: 2 ** 52 + at,
+    sequence: 2 ** 40 + id,
+    attempt: 1 + at,
+    scheduledAtMs: 1.8e12,
+    timeoutMs: 60_000,
+    jobType: "mail",
+    jobId: `job-${id}-${at}`,
+    specJson: Uint8Array.of(id, at),
+    about: at === 1 ? '{"inputs":{"city":"Zürich"}}' : "",
+  }));
+  const starts = count === 0 ? undefined : { notAfterMs: 1_500.5, idSpace: "abc", list };
+  const flags = { mayLeave: count === 0, isInterim: count === 1, resultsMayWait: count === 3 };
+  const timedOut = count === 0 ? [{ token: 7, error: "too slow" }] : undefined;
+  return { id, kind: "taken", starts, cancel: [7], confirmed: [id], timedOut, steps: undefined, ...flags };
 }
 
 test("replies with and without starts survive packing, also once the next ones are packed", () => {
-  const turns: CallReply[][] = [[taken(1, 3), { id: 2, kind: "ahead" }, taken(3, 1)], [], [taken(4, 8)]];
+  const turns: CallReply[][] = [[taken(1, 3), { id: 2, kind: "ahead" }, taken(3, 1)], [], [taken(4, 8), taken(5, 0)]];
   assert.deepEqual(turns.map(packReplies).map(unpackReplies), turns);
 });

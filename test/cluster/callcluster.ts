@@ -159,7 +159,7 @@ export function attached(fields: Partial<TakeCall> = {}): Cluster {
 
 export function tokensIn(verdict: CallVerdict | undefined): number[] {
   assert.ok(verdict?.kind === "taken", JSON.stringify(verdict));
-  return [...(verdict.starts?.tokens ?? [])];
+  return verdict.starts?.list.map(({ token }) => token) ?? [];
 }
 
 export const codeOf = (verdict: CallVerdict | undefined): string | undefined =>

@@ -6,6 +6,7 @@ import { PawlError } from "../../src/base/errors.ts";
 import { introducedIn } from "../../src/base/state-versions.ts";
 import { limits } from "../../src/limits.ts";
 import type { CallStep, CallVerdict } from "../../src/worker/remote/calls.ts";
+import { batchOf } from "../support/call-starts.ts";
 import { detailsOf } from "../../src/worker/startdetails.ts";
 import { Cluster, offer, tokensIn, worker } from "./callcluster.ts";
 
@@ -86,7 +87,7 @@ test("H30c: a sleep waits for the steps in its call, and the next attempt gets b
   cluster.machine.start(cluster.machine.only("j"), cluster.session);
   const next = cluster.call({ worker: stepper, newest: token }, 1);
   assert.ok(next.kind === "taken" && next.starts !== undefined);
-  assert.deepEqual(detailsOf(next.starts.details, 0, 1)?.steps?.stored, [
+  assert.deepEqual(detailsOf(batchOf(next.starts).details, 0, 1)?.steps?.stored, [
     { name: "charge", kind: "step", value: "7" },
     { name: "nap", kind: "sleep", value: "" },
   ]);

@@ -357,8 +357,8 @@ export const leading: readonly Mutant[] = [
   }),
   mutant("H16.6", "due runs wait until there are no changes", clusterLeadership, {
     file: "src/cluster/leading/leadership.ts",
-    find: "const planned = reading.trusted && starts > 0 ? this.plan(",
-    put: "const planned = reading.trusted && starts > 0 && changeBytes === 0 ? this.plan(",
+    find: "const planned = reading.trusted && starts > 0 && needsPlan ? this.plan(",
+    put: "const planned = reading.trusted && starts > 0 && needsPlan && changeBytes === 0 ? this.plan(",
   }),
   mutant("H16.14", "replies to a node's earlier process are accepted", clusterProposals, {
     file: "src/cluster/leading/proposals.ts",

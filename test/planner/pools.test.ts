@@ -78,7 +78,19 @@ test("light runs of one plan go to a worker in groups, and other runs still take
   assert.equal([...sessions.take(light, 11), 0, ...sessions.take(heavy, 3)].join(""), "333333331220312");
   sessions.pools.begin(rows);
   assert.equal(sessions.take(light, 4).join(""), "3331", "a group ends with its plan, or when its worker is full");
-  assert.deepEqual(sessions.pools.forNewJobs(), { sessions: [1, 2, 3], light: new Map([[light.needs.jobType, 0b110]]) });
+  assert.deepEqual(
+    sessions.pools.forNewJobs(1, () => true),
+    { sessions: [1, 2, 3], light: new Map([[light.needs.jobType, 0b110]]) },
+  );
+});
+
+test("new jobs are offered a few sessions of each kind in turn, and none that has become unusable since the last plan (H57c)", () => {
+  const sessions = new Sessions();
+  const rows = Array.from({ length: 13 }, (_, place) => sessions.node(place + 1, place === 12 ? ["gpu"] : [], 2));
+  sessions.pools.begin(rows);
+  const offers = [1, 2, 3].map(() => sessions.pools.forNewJobs(1, (session) => session !== 2).sessions);
+  for (const offer of offers) assert.deepEqual([offer.length, offer.includes(13)], [5, true]);
+  assert.deepEqual(new Set(offers.flat()), new Set(rows.map(({ session }) => session).filter((session) => session !== 2)));
 });
 
 test("matching sessions are used round robin until full, even when pools overlap (O2, O3)", () => {

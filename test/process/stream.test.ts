@@ -83,7 +83,7 @@ async function stand(stream: RawStream, type: string): Promise<() => Promise<[un
   const take = { instance: "abcdefgh", types: [type], slots: 10 };
   assert.equal((await stream.ask(`/api/v1/workers/${type}/take`, JSON.stringify(take)))[0], 200);
   const messages = on(stream.socket, "message");
-  stream.send(`/api/v1/workers/${type}/take`, JSON.stringify({ ...take, wait: "30s" }), { [STANDING_HEADER]: "1" });
+  stream.send(`/api/v1/workers/${type}/take`, JSON.stringify({ ...take, wait: "30s" }), { [STANDING_HEADER]: "30000" });
   return async () => {
     const { head, body } = readStreamMessage(((await messages.next()).value as [Buffer])[0]) ?? assert.fail();
     return [head[1], JSON.parse(body.toString()) as TakeAnswer];
@@ -98,8 +98,7 @@ async function checkStanding(t: TestContext, node: RealNode, token: string, revo
   const [kind, { attempts }] = await next();
   const { token: attempt } = attempts[0] ?? assert.fail();
   assert.equal(kind, MORE);
-  // The call may end before it confirms a result. The next call would then store its output again.
-  const results = [{ token: "x" }, { token: attempt, result: "left to the next call", output: "hi" }, { token: attempt, result: "ok" }];
+  const results = [{ token: "x" }, { token: attempt, result: "ok", output: "hi" }];
   for (const body of ["{", ...results.map((one) => JSON.stringify({ results: [one] }))]) stream.socket.send(streamMessage([2, MORE], body));
   assert.equal(await first.result(), "ok");
   await pawl.enqueue(defineJob<number>("standing"), 2);

@@ -15,6 +15,7 @@ import type {
   TakeCall,
 } from "../../src/worker/remote/calls.ts";
 import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
+import { batchOf } from "../support/call-starts.ts";
 import { SimFace } from "./face.ts";
 import { SLOTS } from "./node.ts";
 import { demand } from "./oracle.ts";
@@ -186,8 +187,8 @@ class HttpWorkerProcess {
     for (const token of verdict.confirmed ?? []) this.results.delete(token);
     const tokens = verdict.cancel.filter((token) => this.running.has(token));
     this.face.stop({ tokens, sequences: tokens.map((token) => this.running.get(token) as number), reason: "void" });
-    const from = verdict.starts?.tokens.findIndex((token) => token > this.newest) ?? -1;
-    if (verdict.starts !== undefined && from >= 0) this.start({ ...sliceBatch(verdict.starts, from), notAfterMs });
+    const list = verdict.starts?.list.filter(({ token }) => token > this.newest) ?? [];
+    if (verdict.starts !== undefined && list.length > 0) this.start(batchOf({ ...verdict.starts, list, notAfterMs }));
     if (!verdict.mayLeave) return true;
     this.around.note("an HTTP worker left");
     this.process.alive = false;
@@ -224,20 +225,6 @@ class HttpWorkerProcess {
     const limit = world.pick([0, 1, limits.takeBatchMax]);
     this.call(limit > 1 ? KEEP_OPEN_MS : 0, limit);
   }
-}
-
-/** Returns the part of the batch that begins at index `from`. */
-function sliceBatch(batch: StartBatch, from: number): StartBatch {
-  const { idSpace, ends, bytes } = batch.details;
-  const offset = ends[from - 1] ?? 0;
-  return {
-    ...batch,
-    count: batch.count - from,
-    sequences: batch.sequences.subarray(from),
-    tokens: batch.tokens.subarray(from),
-    timeoutsMs: batch.timeoutsMs.subarray(from),
-    details: { idSpace, ends: ends.subarray(from).map((end) => end - offset), bytes: bytes.subarray(offset) },
-  };
 }
 
 export class SimHttpWorkers {

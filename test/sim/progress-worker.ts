@@ -3,7 +3,6 @@
 
 import { limits } from "../../src/limits.ts";
 import type { CallReply, CallResult, CallVerdict, TakeCall } from "../../src/worker/remote/calls.ts";
-import { detailsOf } from "../../src/worker/startdetails.ts";
 import type { StartSeen } from "./face.ts";
 import { SLOTS, type SimNode } from "./node.ts";
 import { Process, type World } from "./world.ts";
@@ -113,13 +112,12 @@ export class SteadyWorker {
   private taken({ results }: TakeCall, { starts }: Extract<CallVerdict, { kind: "taken" }>): void {
     const { world, events, started } = this.parts;
     for (const { token } of results) this.results.delete(token);
-    for (const [at, token] of starts?.tokens.entries() ?? []) {
-      if (starts === undefined || token <= this.newest) continue;
-      const jobId = detailsOf(starts.details, at, starts.sequences[at] as number)?.jobId ?? "";
+    for (const { token, sequence, jobId } of starts?.list ?? []) {
+      if (token <= this.newest) continue;
       const { isBroken } = this;
       this.newest = token;
       this.running.add(token);
-      started({ sequence: starts.sequences[at] as number, token, node: this.id, atMs: world.nowMs });
+      started({ sequence, token, node: this.id, atMs: world.nowMs });
       events.started(jobId, this.id);
       const end = (): void => {
         this.running.delete(token);

@@ -83,12 +83,15 @@ export function accessTo(options: AccessOptions): Access {
   };
 }
 
+/** A property, because an entry in a WeakMap for each request would slow down every garbage collection. */
+const CALLER = Symbol("caller");
+type Admitted = Arrival & { [CALLER]?: Requester };
+
 class RequestGuard {
   readonly held: OpenStreams;
   private readonly callers: Callers;
   private readonly isRotating: boolean;
   private readonly rates: RateLimiter;
-  private readonly known = new WeakMap<Arrival, Requester>();
 
   constructor(callers: Callers, system: System, isRotating: boolean) {
     this.callers = callers;
@@ -110,16 +113,16 @@ class RequestGuard {
     if (owner !== undefined) this.rates.take(owner);
     const isRepeatable = route?.change === true && route.audit === "command" && key !== undefined;
     if (route !== undefined && !isRepeatable) checkRoute(route, caller);
-    this.known.set(request, caller);
+    (request as Admitted)[CALLER] = caller;
   }
 
   of(request: Arrival): Requester {
-    return this.known.get(request) ?? nobody;
+    return (request as Admitted)[CALLER] ?? nobody;
   }
 
   /** Closes the stream when the credential becomes invalid or its rights change. A client that still has access can reconnect. */
   hold(request: Arrival, stream: Readable): void {
-    const caller = this.known.get(request);
+    const caller = (request as Admitted)[CALLER];
     if (caller !== undefined) this.holdOpen(stream, request.headers, caller, () => stream.destroy());
   }
 

@@ -3,11 +3,12 @@
 import { assert, PawlError } from "../../base/errors.ts";
 import { specFrom } from "../../definition/stored.ts";
 import { Bulk, BulkWriter, withMode, type CreateMode } from "../../jobs/bulk.ts";
+import type { RefusedJob } from "../../jobs/reply.ts";
 import type { ChangeOrigin } from "../../jobs/views.ts";
 import type { Backend, BulkReply } from "../backend.ts";
 
 /** `indexOf` gives the log index of the entry that had the job at this place of the batch. */
-export type BatchReply = Pick<BulkReply, "refused" | "existing"> & { readonly indexOf: (at: number) => number };
+export type BatchReply = Pick<BulkReply, "existing"> & { readonly refused: readonly RefusedJob[]; indexOf(at: number): number };
 
 export async function submitBatch(
   backend: Pick<Backend, "bulk">,
@@ -15,7 +16,8 @@ export async function submitBatch(
   mode: CreateMode | undefined,
   origin: ChangeOrigin,
 ): Promise<BatchReply> {
-  const { status, index, refused, existing } = await backend.bulk(mode === undefined ? batch.slice() : withMode(batch, mode), origin);
+  const copy = mode === undefined ? new Uint8Array(batch) : withMode(batch, mode);
+  const { status, index, refused = [], existing } = await backend.bulk(copy, origin);
   if (status === "submitted") return { refused, existing, indexOf: () => index };
   const bulk = new Bulk(batch);
   assert(bulk.count > 1, "only a batch of several jobs is split");

@@ -4,9 +4,9 @@
 // - Nothing is refused here. A line that doesn't fit, or that has a problem, is left to the ordinary way.
 
 import { isUtf8 } from "node:buffer";
-import { utf8Text } from "../../base/bytes.ts";
 import { PawlError } from "../../base/errors.ts";
 import { Kept } from "../../base/kept.ts";
+import { RecentTexts } from "../../base/recent-texts.ts";
 import { parseInstant } from "../../base/time.ts";
 import type { JobSpec } from "../../definition/spec.ts";
 import { oneOffForm, type OneOffForm } from "../../definition/stored.ts";
@@ -34,10 +34,12 @@ export type LineReading = {
 
 type Template = { readonly spec: JobSpec; readonly form: OneOffForm; readonly hasTrace: boolean };
 
-const PAYLOAD_KEY = Buffer.from(',"payload":');
+const PAYLOAD_KEY = ',"payload":';
 const ID_KEY = ',"job_id":"';
 const TIME_KEY = ',"schedule_time":"';
 const CLOSING_BRACE = 0x7d;
+const QUOTE = 0x22;
+const recentSettings = new RecentTexts();
 /** An empty payload makes another class of job. */
 const EMPTY_MAX_BYTES = "null".length;
 /** Settings that could hide a second id, time or payload, or whose meaning depends on one. */
@@ -49,16 +51,18 @@ const byRights = new WeakMap<object, WeakMap<object, Kept<string, Template | nul
 
 /** Adds the job of a line to the batch, and returns whether it has a trace. Returns undefined if the line must go the ordinary way. */
 export function addByTemplate(writer: BulkWriter, bytes: Buffer, line: number, reading: LineReading): boolean | undefined {
-  const keyAt = bytes.subarray(0, limits.templateMaxBytes).indexOf(PAYLOAD_KEY);
+  const keyAt = payloadKeyAt(bytes);
   if (bytes.at(-1) !== CLOSING_BRACE || (keyAt < 0 && bytes.length > limits.templateMaxBytes)) return undefined;
   const payload = keyAt < 0 ? undefined : bytes.subarray(keyAt + PAYLOAD_KEY.length, -1);
-  const head = bytes.toString("latin1", 0, keyAt < 0 ? bytes.length - 1 : keyAt);
-  const [beforeId, jobId] = withoutLast(head, ID_KEY);
-  const [settings, time] = withoutLast(beforeId, TIME_KEY);
-  if (jobId === undefined || (payload !== undefined && !isStoredPayload(payload))) return undefined;
+  const headEnd = keyAt < 0 ? bytes.length - 1 : keyAt;
+  const idAt = lastFieldAt(bytes, headEnd, ID_KEY);
+  const timeAt = lastFieldAt(bytes, idAt, TIME_KEY);
+  const jobId = idAt === headEnd ? undefined : bytes.toString("latin1", idAt + ID_KEY.length, headEnd - 1);
+  const time = timeAt === idAt ? undefined : bytes.toString("latin1", timeAt + TIME_KEY.length, idAt - 1);
+  if (jobId === undefined || (payload !== undefined && !isStoredPayload(payload)) || !isUtf8(bytes)) return undefined;
   try {
     const own = checkOwnFields(time === undefined ? { job_id: jobId } : { job_id: jobId, schedule_time: time });
-    const template = templateOf(settings, payload !== undefined, line, reading);
+    const template = templateOf(recentSettings.of(bytes, 0, timeAt), payload !== undefined, line, reading);
     if (template === null) return undefined;
     checkMayMake(reading.caller, template.spec);
     const { schedule_time: instant } = reading.timed(own, line);
@@ -71,15 +75,30 @@ export function addByTemplate(writer: BulkWriter, bytes: Buffer, line: number, r
   }
 }
 
-/** Splits off the last field, if it is a text under this key. The schemas of ids and times allow no character that JSON would escape. */
-function withoutLast(text: string, key: string): readonly [rest: string, value?: string] {
-  const at = text.lastIndexOf(key);
-  const isLast = at >= 0 && text.indexOf('"', at + key.length) === text.length - 1;
-  return isLast ? [text.slice(0, at), text.slice(at + key.length, -1)] : [text];
+function payloadKeyAt(bytes: Buffer): number {
+  const end = Math.min(bytes.length, limits.templateMaxBytes) - PAYLOAD_KEY.length;
+  for (let at = 0; at <= end; at++) if (hasKeyAt(bytes, at, PAYLOAD_KEY)) return at;
+  return -1;
+}
+
+/**
+ * Where the field before `end` begins, if it is a text under this key, and otherwise `end`. The schemas of ids and times allow no character
+ * that JSON would escape.
+ */
+function lastFieldAt(bytes: Buffer, end: number, key: string): number {
+  if (bytes[end - 1] !== QUOTE) return end;
+  let from = end - 1;
+  while (from > 0 && bytes[from - 1] !== QUOTE) from--;
+  return hasKeyAt(bytes, from - key.length, key) ? from - key.length : end;
+}
+
+function hasKeyAt(bytes: Buffer, at: number, key: string): boolean {
+  for (let i = 0; i < key.length; i++) if (bytes[at + i] !== key.charCodeAt(i)) return false;
+  return true;
 }
 
 function isStoredPayload(json: Buffer): boolean {
-  return json.length > EMPTY_MAX_BYTES && json.length <= limits.payloadMaxBytes && isStoredJson(json) && isUtf8(json);
+  return json.length > EMPTY_MAX_BYTES && json.length <= limits.payloadMaxBytes && isStoredJson(json);
 }
 
 function templateOf(settings: string, hasPayload: boolean, line: number, reading: LineReading): Template | null {
@@ -93,9 +112,8 @@ function templateOf(settings: string, hasPayload: boolean, line: number, reading
 }
 
 function checkedTemplate(settings: string, hasPayload: boolean, line: number, { backend, check }: LineReading): Template | null {
-  const bytes = Buffer.from(`${settings}${ID_KEY}id"${hasPayload ? ',"payload":1' : ""}}`, "latin1");
-  if (UNSHARED.test(settings) || !isUtf8(bytes)) return null;
-  const { body, spec } = check(utf8Text(bytes), line);
+  if (UNSHARED.test(settings)) return null;
+  const { body, spec } = check(`${settings}${ID_KEY}id"${hasPayload ? ',"payload":1' : ""}}`, line);
   if (spec.schedule.kind !== "at" || backend.ignoresPayloadsOf?.(spec.class.jobType) !== true) return null;
   return { spec, form: oneOffForm(spec), hasTrace: body.traceparent !== undefined };
 }

@@ -131,7 +131,7 @@ export async function checkSecrets(
 
 /** Rejects the lines of a batch that refer to missing secrets. The lines must already be authorized. */
 export async function withKnownSecrets(backend: Backend, read: ReadChunk, lines: Buffer): Promise<ReadChunk> {
-  if (read.batch === undefined || !lines.includes('$secret"')) return read;
+  if (read.batch === undefined || !read.mayUseSecrets || !lines.includes('$secret"')) return read;
   const bulk = new Bulk(read.batch);
   const writer = new BulkWriter();
   const refusals = new Map(read.refusals);

@@ -58,13 +58,15 @@ export class StreamResponse extends EventEmitter implements EarlyResponse {
 }
 
 export class StandingCall implements StandingLink {
+  readonly quietMs: number;
   readonly reply: StandingLink["reply"];
   private take: ((body: Uint8Array) => void) | undefined;
   /** The parts that came before the route listened. */
   private readonly early: Uint8Array[] = [];
   private earlyBytes = 0;
 
-  constructor(reply: StandingLink["reply"]) {
+  constructor(header: string, reply: StandingLink["reply"]) {
+    this.quietMs = Math.max(0, Math.min(Number(header) || 0, limits.takeWaitMaxMs));
     this.reply = reply;
   }
 

@@ -2,20 +2,26 @@
 // results. The output and checkpoints are stored before the results are forwarded, and only for the worker's own attempts.
 
 import { assert, PawlError } from "../../base/errors.ts";
+import { Kept } from "../../base/kept.ts";
+import { executionId } from "../../base/token.ts";
+import type { SpecSettings } from "../../definition/spec.ts";
 import { limits } from "../../limits.ts";
 import type { Connections } from "../../net/connections.ts";
 import type { System, Timer } from "../../system.ts";
 import type { OutputSink } from "../../worker/executor.ts";
-import type { CallDoor, CallMessage, CallReply, CallResult, CallVerdict, OwnAttempt, TakeCall } from "../../worker/remote/calls.ts";
+import type { CallDoor, CallMessage, CallReply, CallResult, CallVerdict, OwnAttempt } from "../../worker/remote/calls.ts";
+import type { TakeCall, TakenVerdict } from "../../worker/remote/calls.ts";
 import type { WorkerDoor } from "../../worker/remote/backend.ts";
 import type { Access } from "../access/access.ts";
 import type { Backend } from "../backend.ts";
 import { parseBody } from "../json.ts";
 import type { Call, StandingLink } from "../registry.ts";
 import { bodyCheck } from "../validation.ts";
+import { HeldParts } from "./held-parts.ts";
 import { isValidStep, validReport, type ValidReport } from "./reports.ts";
-import { laterResults, reportFields, type TakeBody, type TakeReply } from "./take-schemas.ts";
-import { callFrom, counterOf, replyFrom, replyJson, resultsFrom, showsProgress, stepFrom, type SentResult } from "./take-wire.ts";
+import { laterResults, reportFields, type TakeBody } from "./take-schemas.ts";
+import { replyFields, replyJson, type Recipient, type TakeFields } from "./take-reply.ts";
+import { callFrom, counterOf, resultsFrom, showsProgress, stepFrom, type SentResult } from "./take-wire.ts";
 
 export type TakeParts = {
   readonly backend: Pick<Backend, "workers" | "workerCalls" | "query" | "heartbeat">;
@@ -26,7 +32,8 @@ export type TakeParts = {
 
 /** `ended` is set to the reason once the request is aborted. */
 type Request = { readonly id: number; ended: CallVerdict | undefined };
-type Taken = Extract<CallVerdict, { kind: "taken" }>;
+/** What it takes to store the output of an attempt that a standing call has brought. */
+type Brought = { readonly idSpace: string; readonly sequence: number; readonly attempt: number; readonly settings: SpecSettings };
 
 /** Errors that mean the attempt is over, so its checkpoint is no longer needed. */
 const OBSOLETE: ReadonlySet<string> = new Set(["stale_token", "conflict", "not_found"]);
@@ -39,9 +46,12 @@ export class TakeCalls {
   private readonly core: CallDoor;
   private readonly waiting = new Map<number, (verdict: CallVerdict) => void>();
   /** What sends the interim replies of each standing call. */
-  private readonly standing = new Map<number, (verdict: Taken) => void>();
+  private readonly standing = new Map<number, (verdict: TakenVerdict) => void>();
   /** Output sinks by fencing token, least recently used first. Without this cache, every call would start a new output part. */
   private readonly sinks = new Map<number, OutputSink>();
+  /** The tokens whose last output came in a part. The worker's next call repeats such a result if it is unconfirmed. */
+  private readonly stored = new Kept<number, true>(2 * limits.slotsMax);
+  private readonly held: HeldParts;
   private lastId = 0;
   private openCount = 0;
   private ticking: Timer | undefined;
@@ -53,6 +63,7 @@ export class TakeCalls {
     this.parts = parts;
     this.door = workers;
     this.core = workerCalls;
+    this.held = new HeldParts(parts.system);
     workerCalls.listen(
       (reply) => this.settle(reply),
       (token) => workerCalls.tell({ kind: "alive", token }),
@@ -62,7 +73,7 @@ export class TakeCalls {
   async take(httpCall: Call<TakeBody, unknown>): Promise<Buffer> {
     const screened = screenSteps(httpCall.body);
     const link = screened.body.steps === undefined ? httpCall.link?.standing : undefined;
-    const call = callFrom(httpCall.param("name"), screened.body, httpCall.caller, link !== undefined);
+    const call = callFrom(httpCall.param("name"), screened.body, httpCall.caller, link?.quietMs);
     if (this.isClosing) throw new PawlError("unavailable", STOPPING);
     this.needReady();
     if (this.openCount >= limits.takeCallsMax) throw new PawlError("overloaded", "this node has too many open worker calls");
@@ -75,7 +86,8 @@ export class TakeCalls {
       const verdict = await asked;
       assert(verdict.kind === "taken", "a call is taken or refused");
       if (this.sinks.size > 0) for (const { token } of call.results) this.sinks.delete(token);
-      return replyJson(screened.complete(replyFrom(screened.body, verdict, this.parts.system.wallMs())));
+      const recipient = { features: screened.body.features, wallMs: () => this.parts.system.wallMs() };
+      return Buffer.from(replyJson(screened.complete(replyFields(screened.body, verdict)), verdict.starts, recipient));
     } finally {
       this.openCount--;
       this.standing.delete(request.id);
@@ -84,23 +96,48 @@ export class TakeCalls {
 
   private stand(id: number, { features, newest }: TakeBody, link: StandingLink): void {
     const body = { ...(features && { features }), ...(newest && { newest }) };
-    this.standing.set(id, (verdict) => link.reply(replyJson(replyFrom(body, verdict, this.parts.system.wallMs()))));
-    link.listen((bytes) => {
-      try {
-        this.passResults(id, body, bytes);
-      } catch (error) {
-        // These results stay unconfirmed. The worker's next call has them again, and is told what is wrong.
-        if (!(error instanceof PawlError)) throw error;
-      }
+    const brought = new Map<number, Brought>();
+    let idSpace = "";
+    const recipient: Recipient = {
+      features,
+      wallMs: () => this.parts.system.wallMs(),
+      onStart: ({ token, sequence, attempt }, settings) => void brought.set(token, { idSpace, sequence, attempt, settings }),
+    };
+    this.standing.set(id, (verdict) => {
+      idSpace = verdict.starts?.idSpace ?? "";
+      for (const token of verdict.cancel) brought.delete(token);
+      link.reply(replyJson(replyFields(body, verdict), verdict.starts, recipient));
     });
+    link.listen((bytes) => this.held.add(() => this.passPart(id, body, bytes, brought)));
   }
 
-  /** The next call repeats what is unconfirmed, and would store output twice. So a result that brings such things is left to it. */
-  private passResults(id: number, first: Partial<TakeBody>, bytes: Uint8Array): void {
-    const { results: sent = [] } = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
-    const results = resultsFrom(sent, first).filter((result, at) => !hasMoreToStore(sent[at] as SentResult, result));
-    this.core.tell({ kind: "results", id, results });
-    if (this.sinks.size > 0) for (const { token } of results) this.sinks.delete(token);
+  /** What isn't passed on stays unconfirmed. The worker's next call has it again, and is told what is wrong. */
+  private passPart(id: number, first: Partial<TakeBody>, bytes: Uint8Array, brought: Map<number, Brought>): void {
+    // The next call may have stored the output by now.
+    if (!this.waiting.has(id)) return;
+    try {
+      const { results: sent = [] } = checkLaterResults(parseBody(bytes, false, reportFields) ?? null);
+      const results = resultsFrom(sent, first).filter((result, at) => this.storeAtOnce(sent[at] as SentResult, result, brought));
+      this.core.tell({ kind: "results", id, results });
+      if (this.sinks.size > 0) for (const { token } of results) this.sinks.delete(token);
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+    }
+  }
+
+  /** Returns false if the result brings something that only the core can say how to store. */
+  private storeAtOnce(sent: SentResult, result: CallResult, brought: Map<number, Brought>): boolean {
+    const { token, omission } = result;
+    const start = brought.get(token);
+    brought.delete(token);
+    if (!hasMoreToStore(sent, result)) return true;
+    if (start === undefined || sent.checkpoint !== undefined || sent.progress !== undefined) return false;
+    if (this.stored.get(token) !== undefined) return true;
+    const { idSpace, sequence, attempt, settings } = start;
+    const kept = { keepOutputMs: settings.keepOutputMs || undefined, keepsResult: settings.keepsResult === true };
+    this.writeOutput({ token, executionId: executionId(idSpace, sequence), attempt, ...kept }, sent.output?.toWellFormed(), omission);
+    this.stored.add(token, true);
+    return true;
   }
 
   /** HTTP workers get no secrets, so they don't need to wait for the cluster key. */
@@ -159,6 +196,7 @@ export class TakeCalls {
   }
 
   private settle(reply: CallReply): void {
+    if (reply.kind === "taken" && reply.starts !== undefined) this.held.heard(reply.resultsMayWait === true);
     if (reply.kind === "taken" && reply.isInterim === true) return this.standing.get(reply.id)?.(reply);
     this.waiting.get(reply.id)?.(reply);
     this.waiting.delete(reply.id);
@@ -166,6 +204,7 @@ export class TakeCalls {
 
   private abandon(id: number, verdict: CallVerdict): void {
     if (!this.waiting.has(id)) return;
+    this.held.pass();
     this.core.tell({ kind: "hang_up", id });
     this.settle({ id, ...verdict });
   }
@@ -192,24 +231,28 @@ export class TakeCalls {
   }
 
   private async store(worker: string, own: OwnAttempt, { output, checkpoint, progress, omission }: ValidReport): Promise<void> {
-    const { executionId, token } = own;
+    const { executionId: runId, token } = own;
     // Forward the heartbeat. Otherwise, if the worker calls a different member next, the attempt would look stalled there.
-    if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, executionId, token);
+    if (own.needsHeartbeats) await this.parts.backend.heartbeat(worker, runId, token);
     if (checkpoint !== undefined) {
       try {
-        await this.door.save(executionId, token, { text: checkpoint });
+        await this.door.save(runId, token, { text: checkpoint });
       } catch (error) {
         if (!(error instanceof PawlError)) throw error;
         if (!OBSOLETE.has(error.code)) throw new PawlError("unavailable", `a checkpoint was not saved: ${error.message}`);
       }
     }
-    if (progress !== undefined) this.door.progress({ executionId, token, text: progress });
+    if (progress !== undefined) this.door.progress({ executionId: runId, token, text: progress });
+    if (this.stored.get(token) === undefined) this.writeOutput(own, output, omission);
+  }
+
+  private writeOutput(own: Omit<OwnAttempt, "needsHeartbeats">, output: string | undefined, omission: string | undefined): void {
     if (output) this.sinkOf(own).write("log", output);
     if (own.keepsResult && omission !== undefined) this.sinkOf(own).write("log", `warn ${omission}\n`);
   }
 
-  private sinkOf({ token, executionId, attempt, keepOutputMs }: OwnAttempt): OutputSink {
-    const sink = this.sinks.get(token) ?? this.door.output(executionId, attempt, keepOutputMs);
+  private sinkOf({ token, executionId: runId, attempt, keepOutputMs }: Omit<OwnAttempt, "needsHeartbeats">): OutputSink {
+    const sink = this.sinks.get(token) ?? this.door.output(runId, attempt, keepOutputMs);
     this.sinks.delete(token);
     this.sinks.set(token, sink);
     if (this.sinks.size > limits.slotsMax) this.sinks.delete(this.sinks.keys().next().value as number);
@@ -234,7 +277,7 @@ function unavailable(text: string): CallVerdict {
 // An invalid step in an HTTP worker's call fails only the run that it belongs to. Rejecting the whole call would stop the worker.
 
 type BadStep = { readonly stored: false; readonly code: string; readonly error: string };
-type ScreenedCall = { readonly body: TakeBody; complete(reply: TakeReply): TakeReply };
+type ScreenedCall = { readonly body: TakeBody; complete(reply: TakeFields): TakeFields };
 
 /**
  * Removes each invalid step from the call, along with the same attempt's later steps and result, and fails that attempt without a retry.

@@ -1,30 +1,20 @@
-// Converts between an HTTP worker's JSON and the core's message types.
+// Converts an HTTP worker's JSON to the core's message types.
 
 import { hash } from "node:crypto";
-import { utf8Bytes, utf8Text } from "../../base/bytes.ts";
-import type { InputValues } from "../../definition/inputs.ts";
-import { PawlError, assert } from "../../base/errors.ts";
-import { formatInstant, parseDuration, parseInstant } from "../../base/time.ts";
-import { parseToken, tokenText } from "../../base/token.ts";
+import { PawlError } from "../../base/errors.ts";
+import { parseDuration, parseInstant } from "../../base/time.ts";
+import { parseToken } from "../../base/token.ts";
 import type { StepRecord } from "../../definition/steps.ts";
 import { waitKinds } from "../../definition/workflows.ts";
 import { isNodeTag } from "../../definition/copies.ts";
 import { limits } from "../../limits.ts";
-import { latenessOf, withoutFindings } from "../../worker/alerts/context.ts";
-import { hasFields, payloadWith } from "../../worker/inputs.ts";
-import type { CallingWorker, CallResult, CallStep, CallVerdict, TakeCall } from "../../worker/remote/calls.ts";
-import { presentUpstreamRun } from "../../worker/upstream.ts";
+import type { CallingWorker, CallResult, CallStep, TakeCall } from "../../worker/remote/calls.ts";
 import { cut } from "../../worker/results.ts";
-import { detailsOf } from "../../worker/startdetails.ts";
-import { Template, wordsOf } from "../../worker/alerts/templates.ts";
-import type { StartBatch } from "../../worker/types.ts";
 import type { TakeBody, TakeReply } from "./take-schemas.ts";
 import { shownName, validReport } from "./reports.ts";
 import { need, type Requester } from "../access/authentication.ts";
-import { sentStart, sentVerdict } from "../../protocol/take-steps.ts";
 import { memoized } from "../../base/kept.ts";
 import { withChild } from "./children.ts";
-import { chosenSettings } from "../../definition/chosen-settings.ts";
 
 export type SentResult = NonNullable<TakeBody["results"]>[number];
 export type SentAttempt = TakeReply["attempts"][number];
@@ -33,7 +23,6 @@ export type SentAttempt = TakeReply["attempts"][number];
 const BUILT_IN = ["http", "shell", "container", "email"];
 /** An HTTP worker has no Pawl version, so `pawl node ls` shows this instead. */
 const VERSION = "http";
-const SHARD = 0;
 const DURATIONS_KEPT = 64;
 const DELAY_MAX_CHARS = 32;
 const DELAY_CUT = `(its retry delay was cut to the limit of ${limits.retryAfterMaxMs / 60_000} minutes)`;
@@ -49,7 +38,7 @@ export function counterOf(token: string): number {
   return parseToken(token).counter;
 }
 
-export function callFrom(node: string, body: TakeBody, caller: Requester, stands = false): TakeCall {
+export function callFrom(node: string, body: TakeBody, caller: Requester, quietMs?: number): TakeCall {
   const { running = [], results = [], steps = [] } = body;
   if (steps.length > 0) needSteps(body);
   return {
@@ -65,15 +54,13 @@ export function callFrom(node: string, body: TakeBody, caller: Requester, stands
     lightTypes: body.light_types,
     waitMs: waitMsOf(body.wait ?? "0s"),
     keepsOpen: body.keep_open,
-    stands: stands || undefined,
+    stands: quietMs !== undefined || undefined,
+    quietMs,
     mayMove: body.features?.includes("move"),
     limit: Math.min(body.limit ?? limits.takeBatchMax, limits.takeBatchMax),
     isLeaving: body.leaving === true,
   };
 }
-
-/** What every response offers. Workers wait for a name before they use its fields. */
-const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "current_step", "move"];
 
 function declaresSteps({ features }: Partial<TakeBody>): boolean {
   return features?.includes("steps") === true;
@@ -198,99 +185,4 @@ export function resultFrom(sent: SentResult, at: number): CallResult {
 function delayMsOf(text: string, field: string): number {
   if (text.length <= DELAY_MAX_CHARS) return parseDuration(text, field);
   throw new PawlError("invalid", `${field}: expected a duration of up to ${DELAY_MAX_CHARS} characters`, { field });
-}
-
-export function replyFrom(body: Partial<TakeBody>, taken: Extract<CallVerdict, { kind: "taken" }>, wallMs: number): TakeReply {
-  const { starts } = taken;
-  const attempts: SentAttempt[] = [];
-  if (starts) for (let i = 0; i < starts.count; i++) attempts.push(attemptFrom(starts, i, wallMs, body.features ?? []));
-  const confirmed = body.results?.map(({ token }) => token) ?? [];
-  for (const counter of taken.confirmed ?? []) confirmed.push(tokenText(counter, SHARD));
-  const reply: TakeReply = {
-    attempts,
-    newest: attempts.at(-1)?.token ?? body.newest ?? "0",
-    confirmed,
-    cancel: taken.cancel.map((counter) => tokenText(counter, SHARD)),
-    leave: taken.mayLeave,
-    features: taken.isInterim === true ? [] : FEATURES,
-  };
-  if (taken.timedOut) reply.timed_out = taken.timedOut.map(({ token, error }) => ({ token: tokenText(token, SHARD), error }));
-  if (taken.steps) reply.steps = taken.steps.map(sentVerdict) as NonNullable<TakeReply["steps"]>;
-  if (starts) reply.valid_for_ms = starts.notAfterMs;
-  return reply;
-}
-
-function filledPayload(json: Uint8Array, inputs: InputValues | undefined, template: Template | undefined): Uint8Array {
-  if ((inputs ?? template) === undefined) return json;
-  const stored: unknown = JSON.parse(utf8Text(json));
-  const payload = hasFields(stored) ? payloadWith(stored, inputs) : stored;
-  return utf8Bytes(JSON.stringify((template === undefined ? payload : template.fill(payload)) ?? null));
-}
-
-/** Serializes a reply from `replyFrom`, whose payloads are JSON already. It takes the reply apart. */
-export function replyJson(reply: TakeReply): Buffer {
-  const payloads: Uint8Array[] = [];
-  const texts: string[] = [];
-  let text = '{"attempts":[';
-  for (const attempt of reply.attempts) {
-    texts.push(`${text}${texts.length > 0 ? "," : ""}{"payload":`);
-    payloads.push(attempt.payload as Uint8Array);
-    attempt.payload = undefined;
-    text = `,${JSON.stringify(attempt).slice(1)}`;
-  }
-  (reply as { attempts: unknown }).attempts = undefined;
-  texts.push(`${text}],${JSON.stringify(reply).slice(1)}`);
-  const out = Buffer.allocUnsafe(texts.reduce((sum, text, i) => sum + Buffer.byteLength(text) + (payloads[i]?.length ?? 0), 0));
-  let end = out.write(texts[0] as string);
-  for (const [i, payload] of payloads.entries()) {
-    out.set(payload, end);
-    end += payload.length + out.write(texts[i + 1] as string, end + payload.length);
-  }
-  return out;
-}
-
-function attemptFrom(starts: StartBatch, i: number, nowMs: number, features: readonly string[]): SentAttempt {
-  const details = detailsOf(starts.details, i, starts.sequences[i] as number, "json");
-  assert(details !== undefined, "every start for an HTTP worker has its details");
-  const {
-    executionId,
-    inputs,
-    checkpoint,
-    upstream,
-    heartbeatMs,
-    news,
-    everyMs = 0,
-    namespace = "default",
-    labels = {},
-    traceparent,
-  } = details;
-  const [attempt, dueAtMs] = [starts.attempts[i] as number, starts.scheduledAtMs[i] as number];
-  const timing = { nowMs: details.clockMs ?? nowMs, dueAtMs, everyMs, attempt };
-  const briefing = news && { ...withoutFindings(news), ...news, late: latenessOf(news, timing) };
-  const template = briefing && new Template(wordsOf(briefing, executionId));
-  const sent: SentAttempt = {
-    token: tokenText(starts.tokens[i] as number, SHARD),
-    type: starts.typeNames[starts.types[i] as number] as string,
-    payload: filledPayload(details.payload as Uint8Array, inputs, template),
-    job_id: details.jobId,
-    execution_id: details.continues ?? executionId,
-    attempt,
-    scheduled_at: formatInstant(dueAtMs),
-    timeout_ms: starts.timeoutsMs[i] as number,
-    at_most_once: details.deliverOnce,
-    namespace,
-  };
-  if (Object.keys(labels).length > 0) sent.labels = labels;
-  if (traceparent !== undefined) sent.traceparent = traceparent;
-  if (checkpoint !== undefined) sent.checkpoint = JSON.parse(checkpoint);
-  if (details.steps) Object.assign(sent, sentStart(details.steps));
-  if (details.lastAttempt) sent.last_attempt = details.lastAttempt;
-  if (features.includes("chosen_settings") && details.settings)
-    sent.chosen_settings = chosenSettings(details.settings, details.deliverOnce);
-  if (inputs) sent.inputs = inputs;
-  if (details.eventMs !== undefined) sent.event_time = formatInstant(details.eventMs);
-  if (upstream) sent.upstream = upstream.map(presentUpstreamRun);
-  if (heartbeatMs !== undefined) sent.heartbeat_timeout_ms = heartbeatMs;
-  if (template) sent.news = { title: template.words.title, text: template.words.text };
-  return sent;
 }

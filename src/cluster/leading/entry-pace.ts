@@ -15,7 +15,13 @@ import { limits } from "../../limits.ts";
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-type EntryFacts = { readonly items: number; readonly isFull: boolean; readonly changeBytes: number };
+type EntryFacts = {
+  readonly items: number;
+  readonly isFull: boolean;
+  readonly changeBytes: number;
+  readonly hasChildResults?: boolean;
+  readonly planned?: { readonly count: number } | undefined;
+};
 
 export class EntryPace {
   lastAtMs = NEVER;
@@ -29,12 +35,15 @@ export class EntryPace {
   private callerExpectedUntilMs = NEVER;
   /** Whether the last entry's changes arrived while we were still expecting a recent caller to send its next change. */
   private callerCameBack = false;
+  private resultsNeededAtMs = NEVER;
 
-  proposed(nowMs: number, { items, isFull, changeBytes }: EntryFacts, isAwaited: boolean, hasEnqueues = false): void {
+  proposed(nowMs: number, entry: EntryFacts, isAwaited: boolean, hasEnqueues = false): void {
+    const { items, isFull, changeBytes, planned, hasChildResults } = entry;
     const gapMs = Math.max(1, nowMs - this.lastAtMs);
     const weight = Math.min(1, gapMs / 1000);
     this.itemsPerSecond = this.itemsPerSecond * (1 - weight) + ((items * 1000) / gapMs) * weight;
     this.lastAtMs = nowMs;
+    if (hasChildResults === true || (planned?.count ?? 0) > 0) this.resultsNeededAtMs = nowMs;
     this.lastWasFull = isFull;
     this.lastWasAwaited = isAwaited;
     this.lastHadChanges = changeBytes > 0;
@@ -57,6 +66,11 @@ export class EntryPace {
   /** Returns the earliest time at which the next entry may be proposed, assuming that no one is waiting for it. */
   nextMs(isNothingDue: boolean): number {
     return Math.max(this.lastAtMs + this.gapMs(), isNothingDue && this.callerCameBack ? this.callerExpectedUntilMs : NEVER);
+  }
+
+  /** Whether jobs keep coming and start in their own entries, so that no slot, key, parent or caller seems to wait for a result. */
+  resultsMayWait(nowMs: number): boolean {
+    return this.callerCameBack && nowMs >= this.resultAwaitedUntilMs && nowMs - this.resultsNeededAtMs >= limits.rereadMs;
   }
 
   /** The earliest time for an entry that only refills slots, whose runs took at least `runMs`. */

@@ -1,6 +1,7 @@
 // Collects the commands of a leader's next entry.
 
 import type { ByteWriter } from "../../base/bytes.ts";
+import { jobCountOf } from "../../jobs/bulk.ts";
 import { writeCommand, type Command } from "../../jobs/command.ts";
 import type { State } from "../../jobs/state.ts";
 import { checkProposable } from "../../jobs/versions.ts";
@@ -17,6 +18,8 @@ export class EntryWriter {
   /** To be called once the entry is applied or lost. */
   readonly onSettled: (() => void)[] = [];
   commands = 0;
+  /** About how many jobs its callers' changes can make due. */
+  newJobs = 0;
   private readonly state: State;
 
   constructor(state: State, bytes: ByteWriter) {
@@ -36,6 +39,7 @@ export class EntryWriter {
     }
     this.changes.push(waiting);
     this.commands++;
+    if (waiting !== undefined) this.newJobs += waiting.change.kind === "create_many" ? jobCountOf(waiting.change.batch) : 1;
   }
 }
 

@@ -1,63 +1,107 @@
-// Carries the replies to workers' calls from the core to the main thread, as one text and one buffer. Cloning them would allocate eight
-// buffers on each side for every reply that starts a job.
+// Carries the replies to workers' calls from the core to the main thread in one buffer. Cloning their objects would cost both threads
+// more than starting the job did.
 
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import type { CallReply } from "../../worker/remote/calls.ts";
-import type { StartBatch } from "../../worker/types.ts";
+import type { CallReply, CallStart, CallStarts, TakenVerdict } from "../../worker/remote/calls.ts";
 
-export type PackedReplies = { readonly text: string; readonly bytes: Uint8Array<ArrayBuffer> } | undefined;
+export type PackedReplies = Uint8Array<ArrayBuffer> | undefined;
 
 const MOVED_MIN_BYTES = 16 * 1024;
+const IS_TAKEN = 1;
+const IS_INTERIM = 2;
+const MAY_LEAVE = 4;
+const RESULTS_MAY_WAIT = 8;
+const HAS_STARTS = 16;
 const scratch = new ByteWriter(4096, 512 * 1024);
 
 export function packReplies(replies: readonly CallReply[]): PackedReplies {
   if (replies.length === 0) return undefined;
-  const plain = replies.map((reply) => (reply.kind === "taken" && reply.starts ? { ...reply, starts: packStarts(reply.starts) } : reply));
-  return { text: JSON.stringify(plain), bytes: new Uint8Array(scratch.lend()) };
+  for (const reply of replies) {
+    if (reply.kind === "taken") packTaken(reply);
+    else {
+      scratch.u8(0);
+      scratch.string(JSON.stringify(reply));
+    }
+  }
+  return new Uint8Array(scratch.lend());
 }
 
 /** Moving a small buffer to another thread costs more than copying it. */
 export function buffersToMove(packed: PackedReplies): ArrayBuffer[] {
-  return packed !== undefined && packed.bytes.length >= MOVED_MIN_BYTES ? [packed.bytes.buffer] : [];
+  return packed !== undefined && packed.length >= MOVED_MIN_BYTES ? [packed.buffer] : [];
 }
 
 export function unpackReplies(packed: PackedReplies): CallReply[] {
-  if (packed === undefined) return [];
-  const input = new ByteReader(packed.bytes);
-  const replies = JSON.parse(packed.text) as { starts?: unknown }[];
-  for (const reply of replies) reply.starts &&= unpackStarts(reply.starts as Head, input);
-  return replies as CallReply[];
+  const replies: CallReply[] = [];
+  if (packed === undefined) return replies;
+  for (const input = new ByteReader(packed); input.left > 0;) {
+    const flags = input.u8();
+    replies.push(flags === 0 ? (JSON.parse(input.string()) as CallReply) : unpackTaken(flags, input));
+  }
+  return replies;
 }
 
-type Head = readonly [count: number, notAfterMs: number, typeNames: readonly string[], idSpace: string];
-
-/** Leaves out what an HTTP worker isn't told. */
-function packStarts(starts: StartBatch): Head {
-  const { count, notAfterMs, typeNames, details } = starts;
-  for (const column of columnsOf(starts)) for (let i = 0; i < count; i++) scratch.f64(column[i] as number);
-  scratch.bytes(details.bytes);
-  return [count, notAfterMs, typeNames, details.idSpace];
+function packTaken({ id, starts, cancel, confirmed = [], timedOut, steps, mayLeave, isInterim, resultsMayWait }: Taken): void {
+  const own = (isInterim ? IS_INTERIM : 0) | (mayLeave ? MAY_LEAVE : 0) | (resultsMayWait ? RESULTS_MAY_WAIT : 0);
+  scratch.u8(IS_TAKEN | own | (starts ? HAS_STARTS : 0));
+  scratch.f64(id);
+  packTokens(cancel);
+  packTokens(confirmed);
+  scratch.string((timedOut ?? steps) === undefined ? "" : JSON.stringify({ timedOut, steps }));
+  if (starts) packStarts(starts);
 }
 
-function unpackStarts([count, notAfterMs, typeNames, idSpace]: Head, input: ByteReader): StartBatch {
-  const read = <Column extends Float64Array | Uint32Array | Uint16Array>(column: Column): Column => {
-    for (let i = 0; i < count; i++) column[i] = input.f64();
-    return column;
-  };
+type Taken = TakenVerdict & { readonly id: number };
+
+function unpackTaken(flags: number, input: ByteReader): Taken {
+  const id = input.f64();
+  const cancel = unpackTokens(input);
+  const confirmed = unpackTokens(input);
+  const rare = input.string();
+  const { timedOut, steps } = (rare === "" ? {} : JSON.parse(rare)) as Partial<Taken>;
+  // oxfmt-ignore
   return {
-    count,
-    notAfterMs,
-    typeNames,
-    sequences: read(new Float64Array(count)),
-    tokens: read(new Float64Array(count)),
-    attempts: read(new Uint16Array(count)),
-    scheduledAtMs: read(new Float64Array(count)),
-    timeoutsMs: read(new Float64Array(count)),
-    types: read(new Uint16Array(count)),
-    details: { idSpace, ends: read(new Uint32Array(count)), bytes: input.bytes() },
+    id, kind: "taken", cancel, confirmed, timedOut, steps, starts: flags & HAS_STARTS ? unpackStarts(input) : undefined,
+    mayLeave: (flags & MAY_LEAVE) !== 0, isInterim: (flags & IS_INTERIM) !== 0, resultsMayWait: (flags & RESULTS_MAY_WAIT) !== 0,
   };
 }
 
-function columnsOf({ sequences, tokens, attempts, scheduledAtMs, timeoutsMs, types, details }: StartBatch): ArrayLike<number>[] {
-  return [sequences, tokens, attempts, scheduledAtMs, timeoutsMs, types, details.ends];
+function packTokens(tokens: readonly number[]): void {
+  scratch.u32(tokens.length);
+  for (const token of tokens) scratch.f64(token);
+}
+
+function unpackTokens(input: ByteReader): number[] {
+  const tokens: number[] = [];
+  for (let left = input.u32(); left > 0; left--) tokens.push(input.f64());
+  return tokens;
+}
+
+function packStarts({ notAfterMs, idSpace, list }: CallStarts): void {
+  scratch.f64(notAfterMs);
+  scratch.string(idSpace);
+  scratch.u32(list.length);
+  for (const start of list) {
+    scratch.f64(start.token);
+    scratch.f64(start.sequence);
+    scratch.u32(start.attempt);
+    scratch.f64(start.scheduledAtMs);
+    scratch.f64(start.timeoutMs);
+    scratch.string(start.jobType);
+    scratch.string(start.jobId);
+    scratch.bytes(start.specJson);
+    scratch.string(start.about);
+  }
+}
+
+function unpackStarts(input: ByteReader): CallStarts {
+  const starts = { notAfterMs: input.f64(), idSpace: input.string(), list: [] as CallStart[] };
+  for (let left = input.u32(); left > 0; left--) {
+    // oxfmt-ignore
+    starts.list.push({
+      token: input.f64(), sequence: input.f64(), attempt: input.u32(), scheduledAtMs: input.f64(), timeoutMs: input.f64(),
+      jobType: input.string(), jobId: input.string(), specJson: input.bytes(), about: input.string(),
+    });
+  }
+  return starts;
 }

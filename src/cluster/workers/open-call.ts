@@ -4,8 +4,12 @@ import { PawlError } from "../../base/errors.ts";
 import { worded } from "../../jobs/refusals.ts";
 import type { ChangeReply } from "../../jobs/views.ts";
 import { OUTDATED } from "../../jobs/workflows/steps.ts";
-import type { CallResult, StepVerdict, TakeCall } from "../../worker/remote/calls.ts";
-import type { StartBatch } from "../../worker/types.ts";
+import { limits } from "../../limits.ts";
+import type { CallResult, CallStart, StepVerdict, TakeCall } from "../../worker/remote/calls.ts";
+
+export function bytesOf(starts: readonly CallStart[]): number {
+  return starts.reduce((sum, { jobId, specJson, about }) => sum + jobId.length + specJson.length + about.length, 0);
+}
 
 export class OpenCall {
   readonly id: number;
@@ -31,6 +35,9 @@ export class OpenCall {
   covered = 0;
   /** The highest token that the worker may have although this call doesn't say so. */
   doubtUpTo: number;
+  /** When a standing call last replied, and when it last got results or first replied. */
+  private repliedAtMs: number | undefined;
+  private heardAtMs = 0;
   /** The call's session, or 0 until it has one. */
   session = 0;
   /** The outcome of storing the steps that the worker sent in this call. Undefined until they have been submitted. */
@@ -52,6 +59,14 @@ export class OpenCall {
     this.doubtUpTo = keepsOpen && results.length > 0 ? Number.POSITIVE_INFINITY : 0;
   }
 
+  /** Once a standing call has replied, it lasts while both ends show that they are alive, up to a limit. */
+  get waitEndsAtMs(): number {
+    const { arrivedAtMs, request, heardAtMs, repliedAtMs } = this;
+    const { waitMs, quietMs = waitMs } = request;
+    if (repliedAtMs === undefined) return arrivedAtMs + waitMs;
+    return Math.min(Math.min(heardAtMs, repliedAtMs) + quietMs, arrivedAtMs + Math.max(waitMs, limits.standMaxMs));
+  }
+
   get hasWrites(): boolean {
     return this.results.length > 0 || this.request.steps !== undefined;
   }
@@ -68,14 +83,16 @@ export class OpenCall {
   }
 
   /** The worker won't call again while this call is open, so the call must bring the cancellations of these attempts too. */
-  cover(answered: OpenCall, tokens: Float64Array): void {
-    for (const token of [...answered.running, ...tokens]) this.running.add(token);
-    this.covered = Math.max(this.covered, tokens.at(-1) ?? 0);
+  cover(answered: OpenCall, starts: readonly CallStart[]): void {
+    for (const token of answered.running) this.running.add(token);
+    for (const { token } of starts) this.running.add(token);
+    this.covered = Math.max(this.covered, starts.at(-1)?.token ?? 0);
     this.doubtUpTo = Math.max(this.doubtUpTo, this.covered);
   }
 
   /** This member may not know yet of a token that the call hasn't named or brought. The worker's next call reports that one. */
-  addResults(results: readonly CallResult[]): void {
+  addResults(results: readonly CallResult[], nowMs: number): void {
+    this.heardAtMs = nowMs;
     this.unheardBytes = 0;
     for (const result of results) {
       this.running.delete(result.token);
@@ -84,13 +101,15 @@ export class OpenCall {
   }
 
   /** From now on `newest` is only what was sent. The worker may have left this call, and got later attempts from another (H16.2). */
-  noteInterimReply(starts: StartBatch | undefined, cancel: readonly number[]): void {
+  noteInterimReply(starts: readonly CallStart[] | undefined, cancel: readonly number[], nowMs: number): void {
+    if (this.repliedAtMs === undefined) this.heardAtMs = nowMs;
+    this.repliedAtMs = nowMs;
     this.doubtUpTo = Number.POSITIVE_INFINITY;
     this.confirmed = [];
     for (const token of cancel) this.running.delete(token);
     if (starts === undefined) return;
-    for (const token of starts.tokens) this.running.add((this.newest = token));
-    this.unheardBytes += starts.details.bytes.length;
+    for (const { token } of starts) this.running.add((this.newest = token));
+    this.unheardBytes += bytesOf(starts);
   }
 
   stepVerdicts(): StepVerdict[] | undefined {

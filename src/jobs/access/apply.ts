@@ -37,6 +37,7 @@ export function applyAs(
   if (reply?.kind !== "done" || reply.index !== index) return reply;
   if (changedNothing(reply, inner)) return reply;
   const { principal, via, from, node } = actor;
+  if (event.book === "work" && state.audit.count(state.clockMs, principal, event)) return reply;
   const { book, ...what } = event;
   state.audit.add(book, { atMs: state.clockMs, principal, via, from, node, ...what });
   return reply;

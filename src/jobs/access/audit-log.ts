@@ -14,7 +14,10 @@ import { coldKeys, type ColdRows } from "../tables/cold.ts";
 type Chain = { number: number; hash: string };
 type Tally = { seen: number; first: AuditEvent | undefined; more: number; last: string };
 
+type Counted = Pick<AuditEvent, "action" | "namespace" | "target">;
+
 const INITIAL_HASH = "";
+const newTally = (): Tally => ({ seen: 0, first: undefined, more: 0, last: "" });
 
 export function hashRecord(record: StoredAuditRecord): string {
   return digest(JSON.stringify({ ...record, hash: undefined }));
@@ -40,14 +43,26 @@ export class Audit {
 
   add(book: Book, event: AuditEvent): void {
     if (book === "access") return this.write(book, event);
-    this.turn(event.atMs);
-    const key = `${event.principal} ${event.action} ${event.namespace ?? ""}`;
-    const tally = this.sums.get(key) ?? { seen: 0, first: undefined, more: 0, last: "" };
-    this.sums.set(key, tally);
-    if (tally.seen++ < limits.auditWholePerMinute) return this.write(book, event);
-    tally.first ??= event;
+    const tally = this.tallyOf(event.atMs, event.principal, event);
+    if (tally.seen >= limits.auditWholePerMinute) tally.first ??= event;
+    if (this.count(event.atMs, event.principal, event)) return;
+    tally.seen++;
+    this.write(book, event);
+  }
+
+  /** Adds a change of `work` to its summary, if that has begun. Otherwise it returns false, and `add` needs the whole event. */
+  count(atMs: number, principal: string, event: Counted): boolean {
+    const tally = this.tallyOf(atMs, principal, event);
+    if (tally.first === undefined) return false;
+    tally.seen++;
     tally.more++;
     tally.last = event.target ?? "";
+    return true;
+  }
+
+  private tallyOf(atMs: number, principal: string, { action, namespace }: Counted): Tally {
+    this.turn(atMs);
+    return this.sums.getOrInsertComputed(`${principal} ${action} ${namespace ?? ""}`, newTally);
   }
 
   /** Writes the summary records once their minute is over (B1). */

@@ -335,9 +335,11 @@ function settleWarned(state: State, slot: number, item: ResultCursor): void {
 /** What it gives back, as JSON. */
 function keepResult({ cold, clockMs, version, links }: State, sequence: number, result: string): void {
   const stored = sequence > links.lastAboutSequence ? undefined : cold.get(coldKeys.about(sequence));
-  const about = { atMs: clockMs, ...(stored && decodeAbout(stored)), result };
+  if (stored === undefined) return cold.add(coldKeys.about(sequence), encodeAbout({ atMs: clockMs, result }));
+  // The order of the fields is part of what is stored.
+  const about = Object.assign({ atMs: clockMs }, decodeAbout(stored), { result });
   // The result must last as long as the history record that is written now.
-  cold[stored ? "put" : "add"](coldKeys.about(sequence), encodeAbout(version > 3 ? { ...about, atMs: clockMs } : about));
+  cold.put(coldKeys.about(sequence), encodeAbout(version > 3 ? { ...about, atMs: clockMs } : about));
 }
 
 export function mayRetry(state: State, slot: number): boolean {

@@ -77,10 +77,10 @@ export function rowTerms({ namespace, class: { jobType, queue = DEFAULT_QUEUE } 
   return terms;
 }
 
-/** The terms that only a job's whole definition can confirm. */
-export function traitTerms({ labels, owner }: SpecSettings): number[] {
-  const terms = owner === undefined ? [] : [termOf("owner", owner)];
-  for (const [key, value] of Object.entries(labels)) terms.push(labelTerm(key), termOf("label", `${key}=${value}`));
+/** The terms that only a job's whole definition can confirm. They are added to `terms`. */
+export function traitTerms({ labels, owner }: SpecSettings, terms: number[] = []): number[] {
+  if (owner !== undefined) terms.push(termOf("owner", owner));
+  for (const key in labels) terms.push(labelTerm(key), termOf("label", `${key}=${labels[key]}`));
   return terms;
 }
 

@@ -10,7 +10,7 @@ import { supports } from "../../base/state-versions.ts";
 import { decodeAbout, encodeAbout } from "../about.ts";
 import { indexEntry, rowTerms, traitTerms } from "./bodies.ts";
 import { decodeDefinition, settingsOf, storedForm, type Definition, type Ended } from "../definition.ts";
-import { encodePlaced, outlineOf, type EndedFacts } from "./row.ts";
+import { outlineOf, type EndedFacts } from "./row.ts";
 import type { State } from "../state.ts";
 import { coldKeys } from "../tables/cold.ts";
 import { findItem } from "../managed/table.ts";
@@ -49,7 +49,7 @@ export function isFixedJob(state: State, jobId: string, spec: SpecSettings): boo
 }
 
 /** Gives the job a place, and returns its row. `job` is its number, if it is still in the table. */
-export function place(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job = 0): Uint8Array {
+export function place(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job = 0): Ended {
   const { isNeeded = false, isEarlier = false, sequence = 0, isShared = false } = leaving;
   const { segments, cold } = state;
   const { jobId } = definition;
@@ -57,7 +57,7 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const [day, encoded] = [dayOf(state, facts), storedForm(definition)];
   const isFixed = isFixedJob(state, jobId, spec);
   const untilMs = isFixed || isEarlier ? undefined : keptUntil(state, spec, facts);
-  const terms = [...rowTerms(spec), ...traitTerms(spec)];
+  const terms = traitTerms(spec, rowTerms(spec));
   if (untilMs !== undefined && job !== 0 && (facts.revision > 1 || state.jobs.has(job, jobFlags.inBlock))) listBlock(state, untilMs, job);
   if (isNeeded || isFixed || spec.schedule.kind !== "at") {
     if (untilMs !== undefined) {
@@ -70,13 +70,14 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
     if (!isFixed && (!isNeeded || facts.status === "cancelled")) listJob(state, jobId);
     if (untilMs !== undefined && lastRun !== 0)
       listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence, uid: definition.uid });
-    return encodePlaced({ ...facts, keptUntilMs: untilMs, lastRun, place: segments.add(day, entry, state) }, encoded);
+    return { ...facts, keptUntilMs: untilMs, lastRun, place: segments.add(day, entry, state), definition: encoded };
   }
-  const details = sequence === 0 ? undefined : cold.get(coldKeys.about(sequence));
+  const aboutKey = sequence === 0 ? undefined : coldKeys.about(sequence);
+  const details = aboutKey === undefined ? undefined : cold.get(aboutKey);
   // A group's summary is created after its items, and may yet claim the result (H44).
   const isReserved = untilMs !== undefined && supports(state, "families") && mayBeItemId(jobId, limits.upstreamsMax);
   if (details !== undefined && isReserved) listRuns(state, untilMs, { atMs: facts.endedAtMs, jobId, ordinal: facts.ordinal, sequence });
-  else if (details !== undefined && !isShared) cold.del(coldKeys.about(sequence));
+  else if (details !== undefined && !isShared) cold.del(aboutKey as string);
   if (isReserved || isShared) markLastResult(state, jobId, sequence);
   const own = { jobId, terms: untilMs === undefined ? terms : traitTerms(spec), definition: encoded, details: details ?? NO_BYTES };
   const body = segments.add(day, own, state, untilMs);
@@ -84,8 +85,11 @@ export function place(state: State, facts: EndedFacts, definition: Definition, l
   const outline = outlineOf(definition, spec, body, details === undefined ? 0 : sequence, state.version);
   // Spreading `facts` into a larger object would take longer than encoding it.
   const { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold = false, keepsId, removal, events } = facts;
-  const row = { status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, keepsId, removal, place: listed, outline };
-  return encodePlaced(events === undefined ? row : { ...row, events }, NO_BYTES);
+  // oxfmt-ignore
+  return {
+    status, revision, lastScheduledAtMs, endedAtMs, ordinal, lastEnding, isOnHold, keepsId, removal, events, outline,
+    place: listed, definition: NO_BYTES,
+  };
 }
 
 /** For a result that stays in the state. */

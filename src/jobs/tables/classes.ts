@@ -4,6 +4,7 @@ import { hashText } from "../../base/checksum.ts";
 import { splitKey } from "../../definition/per-job.ts";
 import { rateOf, type Rate } from "../../definition/rate.ts";
 import type { ClassSpec } from "../../definition/spec.ts";
+import { parseClass } from "../../definition/stored.ts";
 import type { Groups, QueueRow, Space, StoredHalt } from "./groups.ts";
 import { keyIdOf, type KeyId } from "../keys/ids.ts";
 
@@ -53,7 +54,7 @@ export function relaxQueue({ queue, own }: ShardClass): void {
 }
 
 export function classFrom(text: string, groups: Groups): ShardClass {
-  const spec = JSON.parse(text) as ClassSpec;
+  const spec = parseClass(text);
   const { priority, overlap, maxConcurrent, concurrencyKey } = spec;
   const hasOwnMax = maxConcurrent !== undefined && concurrencyKey === undefined;
   const isStrict = hasOwnMax || overlap === "queue" || overlap === "cancel_running";

@@ -21,6 +21,16 @@ function hex(value: number, digits: 4 | 8 | 12): string {
   return digits === 8 ? low : `0000${low}`;
 }
 
+/** A job's definition is added, read and deleted by this key, and few job numbers are in use at once unless there is a backlog. */
+const firstDefinitionKeys = Array.from<string | undefined>({ length: 4_096 });
+
+function definitionKey(job: number, revision: number): string {
+  const isKept = revision === 1 && job < firstDefinitionKeys.length;
+  const key = (isKept ? firstDefinitionKeys[job] : undefined) ?? `def/${hex(job, 8)}/${hex(revision, 8)}`;
+  if (isKept) firstDefinitionKeys[job] = key;
+  return key;
+}
+
 function placeText(place: number): string {
   return place.toString(16).padStart(13, "0");
 }
@@ -42,7 +52,7 @@ export function lastNumberIn(key: string): number {
 
 export const coldKeys = {
   definitions: "def/",
-  definition: (job: number, revision: number): string => `def/${hex(job, 8)}/${hex(revision, 8)}`,
+  definition: definitionKey,
   definitionBlocks: "together/",
   definitionBlock: (block: number): string => `together/${hex(block, 8)}`,
   /** What became of a job that left the table, by its id and by its last status. */

@@ -112,9 +112,9 @@ export function recountEnded(state: State, jobId: string, row: Parameters<typeof
 export function addEnded(state: State, facts: EndedFacts, definition: Definition, leaving: Leaving, job: number): void {
   const { jobId } = definition;
   if (facts.status === "cancelled") state.recentDeletions.add({ job, jobId, atMs: state.clockMs });
-  const row = supports(state, "bodyFiles") ? place(state, facts, definition, leaving, job) : encodeEndedNow(facts, definition);
-  state.cold.add(coldKeys.ended(jobId), row);
-  if (supports(state, "endedCounts")) noteRow(state, decodeRow(row));
+  const placed = supports(state, "bodyFiles") ? place(state, facts, definition, leaving, job) : undefined;
+  state.cold.add(coldKeys.ended(jobId), placed ? encodeEnded(placed) : encodeEndedNow(facts, definition));
+  if (placed && supports(state, "endedCounts")) noteRow(state, placed);
   if (isListedByStatus(facts.status)) state.cold.add(coldKeys.endedBy(facts.status, jobId), NOTHING);
   state.endedWatcher?.wrote(jobId);
   state.endedJobs++;
@@ -150,7 +150,7 @@ export function moveEnded(state: State, jobId: string, ended: Ended, isNeeded: b
   dropKeep(state, jobId, ended);
   noteMove(state, ended);
   const leaving = { isNeeded, isEarlier: ended.place === undefined };
-  replaceRow(state, jobId, place(state, ended, decodeDefinition(ended.definition), leaving));
+  replaceRow(state, jobId, encodeEnded(place(state, ended, decodeDefinition(ended.definition), leaving)));
   if (ended.place === undefined) countPlaced(state);
 }
 

@@ -34,6 +34,9 @@ export class TakenRun {
   /** The report that the cluster hasn't confirmed yet. It is resent unchanged, and later reports wait until it is confirmed. */
   unconfirmed: AttemptReport | undefined;
   isSending = false;
+  wasInPart = false;
+  /** The standing call whose interim reply had this attempt. */
+  readonly broughtBy: object | undefined;
   private readonly taken: TakenAttempt;
   private readonly owner: Owner;
   private readonly startedAtMs: number;
@@ -54,7 +57,8 @@ export class TakenRun {
   private reportedAtMs = Number.NEGATIVE_INFINITY;
   private savedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(taken: TakenAttempt, owner: Owner) {
+  constructor(taken: TakenAttempt, owner: Owner, broughtBy?: object) {
+    this.broughtBy = broughtBy;
     this.token = taken.token;
     this.taken = taken;
     this.owner = owner;

@@ -22,6 +22,7 @@ import {
   STANDING_HEADER,
   STREAM_PATH,
   streamMessage,
+  type StreamHeaders,
 } from "../../protocol/stream.ts";
 import type { System, Timer } from "../../system.ts";
 import { abortsOf, bufferedResponse } from "./requests.ts";
@@ -36,7 +37,7 @@ export type StreamOptions = {
 
 type OpenRequest = {
   /** When it will be overdue, on the stream's clock. */
-  readonly dueAtMs: number;
+  dueAtMs: number;
   readonly signal: AbortSignal | undefined;
   readonly giveUp: () => void;
   readonly standing: StandingCall | undefined;
@@ -109,8 +110,7 @@ class MemberStream {
       if (this.open.size === 0) this.socket?.ref();
       this.open.set(id, { dueAtMs: this.clockMs + waitMs, signal, giveUp, standing, resolve, reject });
       abortsOf(signal)?.add(giveUp);
-      const { authorization: _, ...own } = headers;
-      this.webSocket.send(streamMessage([id, path, standing ? { ...own, [STANDING_HEADER]: "1" } : own], body));
+      this.webSocket.send(streamMessage([id, path, ownHeaders(headers, standing)], body));
       standing?.opened((part) => this.open.has(id) && this.webSocket.send(streamMessage([id, MORE], part)));
     });
   }
@@ -126,7 +126,10 @@ class MemberStream {
 
   private receivePart(id: number, body: Buffer): void {
     try {
-      this.open.get(id)?.standing?.replied(body.toString());
+      const request = this.open.get(id);
+      if (request?.standing === undefined) return;
+      request.dueAtMs = this.clockMs + request.standing.quietMs;
+      request.standing.replied(body.toString());
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       this.close(new Error(UNREADABLE));
@@ -188,6 +191,13 @@ class MemberStream {
     for (const id of this.open.keys()) this.fail(id, error);
     this.webSocket.terminate();
   }
+}
+
+/** The upgrade had the token, and each route of a stream takes one type of body. */
+function ownHeaders(headers: StreamHeaders, standing: StandingCall | undefined): StreamHeaders {
+  const own: Record<string, string> = standing ? { [STANDING_HEADER]: String(standing.quietMs) } : {};
+  for (const name in headers) if (name !== "authorization" && name !== "content-type") own[name] = headers[name] as string;
+  return own;
 }
 
 // Sends a busy caller's requests over a stream. Any request can go over HTTP instead, and does until the stream is open.

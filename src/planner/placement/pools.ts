@@ -35,7 +35,8 @@ export interface Fitness {
 
 type ShunnedUse = "trial" | "overflow" | "last_resort";
 type IsBarred = (node: NodeRow) => boolean;
-type Pool = { readonly id: number; readonly first: NodeRow };
+/** `places` are indexes of all sessions, and `turn` counts those that were offered for new jobs. */
+type Pool = { readonly id: number; readonly first: NodeRow; readonly places: number[]; turn: number };
 
 /** The sessions that are eligible for a class. */
 type Candidates = {
@@ -131,24 +132,41 @@ export class Pools {
   }
 
   /**
-   * Returns the sessions on which a new job may be started by the same log entry that creates the job. In a large cluster, each call
-   * returns a different subset of the sessions.
+   * Returns the sessions on which new jobs may be started by the same log entry that creates them: some of each pool, in turn. The entry
+   * may have had no plan, so each is checked here (H57c).
    */
-  forNewJobs(): Pick<StartNew, "sessions" | "light"> {
-    const { sessions } = this;
-    const count = Math.min(sessions.length, limits.startNewSessionsMax);
-    const part = Array.from({ length: count }, () => sessions[this.offered++ % sessions.length] as NodeRow);
-    const numbers = part
-      .filter((node) => !leavesIdle(node) && this.fitness?.takesNewJobs(node.session) !== false)
-      .map(({ session }) => session);
-    const light = new Map<string, number>();
-    numbers.forEach((session, at) => this.lightTypesOf(session)?.forEach((type) => light.set(type, (light.get(type) ?? 0) | (1 << at))));
-    return { sessions: numbers, light };
+  forNewJobs(jobs: number, isUsable: (session: number) => boolean): Pick<StartNew, "sessions" | "light"> {
+    const { pools } = this;
+    const each = Math.max(limits.startNewAlikeMin, 2 * jobs);
+    const sessions: number[] = [];
+    for (let left = Math.min(pools.length, limits.startNewSessionsMax); left > 0 && sessions.length < limits.startNewSessionsMax; left--) {
+      const pool = pools[this.offered++ % pools.length] as Pool;
+      this.offer(pool, Math.min(each, limits.startNewSessionsMax - sessions.length), isUsable, sessions);
+    }
+    let light: Map<string, number> | undefined;
+    for (let at = 0; at < sessions.length; at++) {
+      const types = this.lightTypesOf(sessions[at] as number) ?? [];
+      for (const type of types) (light ??= new Map()).set(type, (light.get(type) ?? 0) | (1 << at));
+    }
+    return { sessions, light };
+  }
+
+  /** A session that is full now may get room from the entry's results, so it is passed over only if there are more than enough. */
+  private offer(pool: Pool, count: number, isUsable: (session: number) => boolean, sessions: number[]): void {
+    const { places } = pool;
+    const end = sessions.length + count;
+    for (let left = Math.min(places.length, limits.startNewSessionsMax); left > 0 && sessions.length < end; left--) {
+      const place = places[pool.turn++ % places.length] as number;
+      const [node, session] = [this.sessions[place] as NodeRow, this.numbers[place] as number];
+      if (node.session !== session || node.halt !== undefined || leavesIdle(node) || !isUsable(session)) continue;
+      if (left > end - sessions.length && this.reserved.freeOf(node) <= 0) continue;
+      if (this.fitness === undefined || (!this.fitness.isGone(session) && this.fitness.takesNewJobs(session))) sessions.push(session);
+    }
   }
 
   private group(sessions: readonly NodeRow[]): void {
     const pools = new Map<string, Pool>();
-    this.poolOf = sessions.map((node) => {
+    this.poolOf = sessions.map((node, place) => {
       const name = JSON.stringify([
         node.tags,
         node.offer?.types,
@@ -160,7 +178,8 @@ export class Pools {
         node.worker?.offer.largeValues,
         node.worker?.offer.pool,
       ]);
-      const pool = pools.get(name) ?? { id: pools.size, first: node };
+      const pool = pools.get(name) ?? { id: pools.size, first: node, places: [], turn: this.offered };
+      pool.places.push(place);
       pools.set(name, pool);
       return pool.id;
     });

@@ -25,7 +25,13 @@ export class AddedRows {
   }
 
   get(key: string): Uint8Array | undefined {
-    return this.mapWith(key).get(key);
+    return this.endingWith(key)?.rows.at(-1) ?? this.mapWith(key).get(key);
+  }
+
+  /** A run's result is added, read and deleted again as its job ends. */
+  private endingWith(key: string): List | undefined {
+    const list = this.lists[letterOf(key)];
+    return list?.keys.at(-1) === key ? list : undefined;
   }
 
   /** False, and nothing changed, when the key has no row here. */
@@ -38,7 +44,12 @@ export class AddedRows {
 
   /** Whether there was one. */
   delete(key: string): boolean {
-    return this.mapWith(key).delete(key);
+    const list = this.endingWith(key);
+    if (list === undefined) return this.mapWith(key).delete(key);
+    list.keys.pop();
+    list.rows.pop();
+    this.waiting--;
+    return true;
   }
 
   /**

@@ -4,7 +4,6 @@
 import type { Snooze, StepWrite } from "../../definition/steps.ts";
 import type { WorkflowNews } from "../../definition/workflows.ts";
 import type { AttachFields } from "../../jobs/attach.ts";
-import type { StartBatch } from "../types.ts";
 import type { AttachRefusal } from "./messages.ts";
 
 /** `birth` is a hash of the worker's `instance`. */
@@ -46,8 +45,10 @@ export type TakeCall = {
   readonly waitMs: number;
   /** The call goes on waiting once its results are stored, and leaves new attempts to an older call of the same worker. */
   readonly keepsOpen?: boolean | undefined;
-  /** The call lasts for all of its wait, takes more results meanwhile, and can have many replies. Only a stream can carry one. */
+  /** The call can have many replies, and takes more results meanwhile. Only a stream can carry one. */
   readonly stands?: boolean | undefined;
+  /** After its first reply, a standing call ends once either side has been quiet for this long. By default, that is its wait. */
+  readonly quietMs?: number | undefined;
   /** The worker would rather be refused than wait for a member that has fallen behind. */
   readonly mayMove?: boolean | undefined;
   readonly limit: number;
@@ -76,22 +77,42 @@ export type OwnAttempt = {
   readonly needsHeartbeats: boolean;
 };
 
+/** `about` is the JSON of the run's further details, or "". */
+export type CallStart = {
+  readonly token: number;
+  readonly sequence: number;
+  readonly attempt: number;
+  readonly scheduledAtMs: number;
+  readonly timeoutMs: number;
+  readonly jobType: string;
+  readonly jobId: string;
+  readonly specJson: Uint8Array;
+  readonly about: string;
+};
+
+/** `notAfterMs` is relative to when the call was sent. The list is never empty, and is in the order of the tokens. */
+export type CallStarts = { readonly notAfterMs: number; readonly idSpace: string; readonly list: readonly CallStart[] };
+
+/** All of the call's results are committed or obsolete. */
+export type TakenVerdict = {
+  readonly kind: "taken";
+  readonly starts: CallStarts | undefined;
+  readonly cancel: readonly number[];
+  readonly mayLeave: boolean;
+  /** Those of `cancel` that have timed out, and that the cluster waits for. */
+  readonly timedOut?: readonly TimedOut[] | undefined;
+  /** One for each of the call's steps. */
+  readonly steps?: readonly StepVerdict[] | undefined;
+  /** Of a standing call's later results, those that have been stored since its last reply. */
+  readonly confirmed?: readonly number[] | undefined;
+  /** The call stands, and more replies follow. */
+  readonly isInterim?: boolean | undefined;
+  /** Nothing seems to wait for any worker's next results. */
+  readonly resultsMayWait?: boolean | undefined;
+};
+
 export type CallVerdict =
-  /** All of the call's results are committed or obsolete. `starts.notAfterMs` is relative to when the call was sent. */
-  | {
-      readonly kind: "taken";
-      readonly starts: StartBatch | undefined;
-      readonly cancel: readonly number[];
-      readonly mayLeave: boolean;
-      /** Those of `cancel` that have timed out, and that the cluster waits for. */
-      readonly timedOut?: readonly TimedOut[] | undefined;
-      /** One for each of the call's steps. */
-      readonly steps?: readonly StepVerdict[] | undefined;
-      /** Of a standing call's later results, those that have been stored since its last reply. */
-      readonly confirmed?: readonly number[] | undefined;
-      /** The call stands, and more replies follow. */
-      readonly isInterim?: boolean | undefined;
-    }
+  | TakenVerdict
   | { readonly kind: "described"; readonly attempts: readonly OwnAttempt[] }
   /** The call names a token that this member hasn't seen. Either the member is behind, or another cluster issued the token. */
   | { readonly kind: "ahead" }
