@@ -256,7 +256,7 @@ export class Caller {
     try {
       const ofPoll = (waitMs || standing) && { waitMs, ...(standing && { standing }) };
       const response = await transport.send({ server, method, path, headers, body, signal, ...ofPoll });
-      watch?.heard(server, response);
+      watch?.heard(server, response, standing?.replies);
       if (response.status < 300) return await read(response, maybeDone);
       const failure = failureOf(response.status, await textOf(response), call.change === true);
       retryAfter?.note(server, response, failure);

@@ -26,6 +26,8 @@ export type Watched = {
   alternative: Alternative | undefined;
   leave(alternative: Alternative): void;
   readonly standing: StandingCall | undefined;
+  /** How many interim replies it had at the last tick. */
+  replies: number;
 };
 
 type Check = {
@@ -72,7 +74,7 @@ export class SilenceWatch {
   }
 
   add(server: string, waitMs: number, leave: Watched["leave"], standing?: StandingCall): Watched {
-    const request = { server, ageMs: 0, checkAtMs: waitMs + overdueMs, alternative: undefined, leave, standing };
+    const request = { server, ageMs: 0, checkAtMs: waitMs + overdueMs, alternative: undefined, leave, standing, replies: 0 };
     this.watched.add(request);
     this.schedule();
     return request;
@@ -88,9 +90,9 @@ export class SilenceWatch {
     this.timer = undefined;
   }
 
-  heard(server: string, response: TransportResponse): void {
+  heard(server: string, response: TransportResponse, interimReplies = 0): void {
     this.renewal.silences.delete(server);
-    this.leader.heard(server, response);
+    this.leader.heard(server, response, 1 + interimReplies);
     const member = response.header("pawl-node");
     if (member === undefined) return;
     const members = this.membersAt(server);
@@ -156,7 +158,10 @@ export class SilenceWatch {
   private tick(passedMs: number): void {
     for (const request of this.watched) {
       request.ageMs += passedMs;
-      if (request.standing?.hasNews() === true) request.checkAtMs = request.ageMs + request.standing.quietMs + overdueMs;
+      const { standing } = request;
+      if (standing === undefined || standing.replies === request.replies) continue;
+      request.replies = standing.replies;
+      request.checkAtMs = request.ageMs + standing.quietMs + overdueMs;
     }
     for (const check of this.checks.values()) {
       check.ageMs += passedMs;
@@ -272,9 +277,9 @@ class LeaderSearch {
   }
 
   /** Only a follower's response names the leader. */
-  heard(server: string, response: TransportResponse): void {
+  heard(server: string, response: TransportResponse, replies: number): void {
     const leader = response.header(LEADER_HEADER);
-    if (leader === undefined || ++this.followerResponses < silenceLimits.followerResponsesMax) return;
+    if (leader === undefined || (this.followerResponses += replies) < silenceLimits.followerResponsesMax) return;
     const nowMs = this.options.system.monotonicMs();
     if (nowMs - this.searchedAtMs < silenceLimits.leaderSearchEveryMs) return;
     [this.followerResponses, this.searchedAtMs] = [0, nowMs];

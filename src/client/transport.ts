@@ -31,8 +31,8 @@ export type StandingCall = {
   opened(send: (body: string) => void): void;
   /** An interim reply has come. */
   replied(text: string): void;
-  /** Whether one has come since this was last asked. */
-  hasNews(): boolean;
+  /** How many have come. */
+  replies: number;
 };
 
 export type TransportResponse = {
