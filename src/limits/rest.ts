@@ -19,6 +19,8 @@ export const restLimits = {
    */
   restingHeapMaxBytes: 128 * MIB,
   restingHeapSpareBytes: 16 * MIB,
+  /** How long a thread must be idle before it also shrinks its heap. */
+  restingShrinkMs: 90_000,
   /** After releasing memory, the process must grow by this much before it releases memory again. */
   restingProcessSpareBytes: 24 * MIB,
 } as const;

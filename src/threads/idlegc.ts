@@ -1,10 +1,10 @@
 // Collects garbage when a thread goes idle. V8 normally collects only when memory is allocated, so an idle thread could hold on to the
 // garbage from a large import forever.
-// - Shrinking the heap has a cost: some compiled code is discarded. V8 also shrinks an idle heap by itself, but later and not reliably.
+// - Shrinking the heap discards compiled code, which slows the next burst of jobs. So it waits for a longer pause than a cron job's minute.
 // - A collection runs only after the thread has been idle for a while, and only if the heap can be collected in tens of milliseconds.
 
 import { giveBackFreed } from "../base/children.ts";
-import { memoryUsage } from "../base/machine.ts";
+import { isSmallMachine, memoryUsage } from "../base/machine.ts";
 import { limits } from "../limits.ts";
 import type { System } from "../system.ts";
 import { collectGarbage } from "./v8settings.ts";
@@ -12,7 +12,7 @@ import { collectGarbage } from "./v8settings.ts";
 export type V8Heap = {
   size(): { readonly usedBytes: number; readonly heldBytes: number };
   /** Runs a garbage collection. Undefined in a program that embeds a node. */
-  readonly collect: (() => void) | undefined;
+  readonly collect: ((shrinks: boolean) => void) | undefined;
   /** `processBytes` is the memory used by the whole process. `giveBack` releases unused native memory to the OS. */
   processBytes(): number;
   giveBack(): Promise<void>;
@@ -29,11 +29,14 @@ export class RestingHeap {
   /** Baselines: the heap size after our last collection, and the process size after memory was last returned to the OS. */
   private heldBytes = 0;
   private processBytes = 0;
+  private readonly startedAtMs: number;
+  private busyAtMs: number;
+  private isShrinkDue = false;
 
   constructor(system: System, heap: V8Heap) {
     this.system = system;
     this.heap = heap;
-    this.lookedAtMs = system.monotonicMs();
+    this.startedAtMs = this.busyAtMs = this.lookedAtMs = system.monotonicMs();
     this.restedMs = system.restedMs?.() ?? 0;
     this.processBusyMs = heap.processBusyMs();
   }
@@ -49,8 +52,10 @@ export class RestingHeap {
     this.processBusyMs = processBusyMs;
     this.lookedAtMs = nowMs;
     this.restedMs = restedMs;
-    if (!isIdle || !isProcessIdle || this.heap.collect === undefined) return;
-    this.collect(this.heap.collect);
+    if (!isIdle || !isProcessIdle) this.busyAtMs = nowMs;
+    if (this.busyAtMs === nowMs || this.heap.collect === undefined) return;
+    const hasJustStarted = nowMs - this.startedAtMs < 3 * limits.restingLookMs;
+    this.collect(this.heap.collect, nowMs - this.busyAtMs >= limits.restingShrinkMs || hasJustStarted || isSmallMachine());
     const beforeBytes = this.heap.processBytes();
     if (beforeBytes < this.processBytes + limits.restingProcessSpareBytes) return;
     this.processBytes = Number.POSITIVE_INFINITY;
@@ -62,10 +67,12 @@ export class RestingHeap {
     });
   }
 
-  private collect(collect: () => void): void {
+  private collect(collect: (shrinks: boolean) => void, shrinks: boolean): void {
     const { usedBytes, heldBytes } = this.heap.size();
-    if (usedBytes > limits.restingHeapMaxBytes || heldBytes < this.heldBytes + limits.restingHeapSpareBytes) return;
-    collect();
+    const hasGrown = heldBytes >= this.heldBytes + limits.restingHeapSpareBytes;
+    if (usedBytes > limits.restingHeapMaxBytes || !(hasGrown || (shrinks && this.isShrinkDue))) return;
+    collect(shrinks);
+    this.isShrinkDue = !shrinks;
     this.heldBytes = this.heap.size().heldBytes;
   }
 }

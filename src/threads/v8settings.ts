@@ -18,18 +18,18 @@ export function expectDetachedBuffers(): void {
   new ArrayBuffer(1).transfer(0);
 }
 
-type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "last-resort" }) => void;
+type Collect = (options: { readonly type: "major"; readonly execution: "sync"; readonly flavor: "regular" | "last-resort" }) => void;
 
 /** How many times to try setting --expose-gc. The flag is process-wide, so the other thread may clear it before we use it. */
 const EXPOSE_TRIES = 3;
 
-/** Runs a "last-resort" garbage collection in this thread, because that is the only kind after which V8 releases freed pages. */
-export function collectGarbage(): void {
+/** Collects this thread's garbage. If it `shrinks` the heap, V8 releases all freed pages, and discards much of its compiled code. */
+export function collectGarbage(shrinks = true): void {
   let collect: Collect | undefined;
   for (let tries = 0; collect === undefined && tries < EXPOSE_TRIES; tries++) {
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("globalThis.gc") as Collect | undefined;
     setFlagsFromString("--no-expose-gc");
   }
-  collect?.({ type: "major", execution: "sync", flavor: "last-resort" });
+  collect?.({ type: "major", execution: "sync", flavor: shrinks ? "last-resort" : "regular" });
 }

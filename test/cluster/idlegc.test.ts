@@ -36,6 +36,29 @@ for (const { name, rests, othersWork, usedMib, heldMib, collects } of rows) {
   });
 }
 
+test("a pause between two bursts of jobs keeps the compiled code, and only a long one shrinks the heap", () => {
+  let [nowMs, restedMs, heldMib] = [0, 0, 20];
+  const shrunk: boolean[] = [];
+  const heap = {
+    size: () => ({ usedBytes: 10 * MIB, heldBytes: heldMib * MIB }),
+    collect: (shrinks: boolean) => void shrunk.push(shrinks),
+    processBytes: () => 0,
+    processBusyMs: () => 0,
+    giveBack: () => Promise.resolve(),
+  };
+  const resting = new RestingHeap({ ...realSystem, monotonicMs: () => nowMs, restedMs: () => restedMs }, heap);
+  const pass = (forMs: number, rests: boolean): boolean[] => {
+    for (const endMs = nowMs + forMs; nowMs < endMs; resting.look()) {
+      nowMs += limits.restingLookMs;
+      if (rests) restedMs += limits.restingLookMs;
+      else heldMib += 20;
+    }
+    return shrunk.splice(0);
+  };
+  assert.deepEqual(pass(20_000, true), [true], "nothing is compiled yet");
+  assert.deepEqual([pass(5_000, false), pass(60_000, true), pass(5_000, false), pass(300_000, true)], [[], [false], [], [false, true]]);
+});
+
 test("the process releases freed memory once each time it has grown enough", async () => {
   let [nowMs, processMib, releases] = [0, 100, 0];
   const heap = {
