@@ -7,6 +7,8 @@ const calls = "src/cluster/workers/http.ts";
 const assignments = "src/cluster/workers/assignments.ts";
 const openCall = "src/cluster/workers/open-call.ts";
 const standingTest = "test/cluster/standing-calls.test.ts";
+const longPoll = "src/api/workers/long-poll.ts";
+const partsTest = "test/api/standing-parts.test.ts";
 const attachTest = "test/jobs/attach.test.ts";
 const applyNodes = "src/jobs/apply/applynodes.ts";
 
@@ -18,8 +20,14 @@ export const httpWorkers: readonly Mutant[] = [
   mutant("H6f", "a call that is kept open confirms a result before the log has it", killer, {
     file: calls, find: "if (isStored && call.keepsOpen &&", put: "if (call.keepsOpen &&",
   }),
-  mutant("H6f", "a standing call confirms a later result before the log has it", standingTest, {
-    file: calls, find: "if (!assignments.report(result, clocks, request) &&", put: "if (assignments.report(result, clocks, request) &&",
+  mutant("H6f", "a standing call confirms a later result before the log has it", "test/sim/calling.test.ts", {
+    file: calls, find: "if (!assignments.report(result, clocks, request) &&", put: "assignments.report(result, clocks, request); if (",
+  }),
+  mutant("H6f", "a part that is held until its call has ended stores its output again", partsTest, {
+    file: longPoll, find: "if (!this.waiting.has(id)) return;\n    try {", put: "try {",
+  }),
+  mutant("H6n", "a part stores the output of an attempt that its call has cancelled", partsTest, {
+    file: longPoll, find: "for (const token of verdict.cancel) brought.delete(token);", put: "",
   }),
   mutant("H6f", "a standing call confirms the result of an attempt that its member doesn't know", standingTest, {
     file: openCall, find: "if (result.token <= Math.max(this.highest, this.newest))", put: "",

@@ -58,6 +58,28 @@ for (const transport of ["streams", "HTTP"] as const) {
   });
 }
 
+test("a worker with a standing call moves to the leader, although it gets few responses", async (t) => {
+  const { nodes, client } = await layOut(t, ["a", "b", "c"]);
+  for (const node of nodes) node.start();
+  await Promise.all(nodes.map((node) => node.ready()));
+  const { leader_id: leaderId } = await client.cluster.status();
+  const [follower, , leader] = nodes.toSorted((one, other) => Number(one.id === leaderId) - Number(other.id === leaderId));
+  const taps = await Promise.all([follower, leader].map((node) => Tap.open(t, (node as RealNode).api)));
+  const quick = defineJob("quick", { run: () => undefined });
+  await using caller = connect({ servers: (leader as RealNode).api, token: TOKEN });
+  await using worker = connect({ servers: taps.map(({ url }) => url), token: TOKEN });
+  void worker.work([quick]);
+  await until(
+    "it calls the leader",
+    30_000,
+    async () => {
+      await (await caller.enqueue(quick)).result();
+      return (taps[1] as Tap).posts > 0;
+    },
+    0,
+  );
+});
+
 test("a busy library moves to the leader, but only if it was given that address", async (t) => {
   const { nodes, client } = await layOut(t, ["a", "b", "c"]);
   for (const node of nodes) node.start();

@@ -3,6 +3,7 @@
 // Some of their calls stand. Those have a stream, which keeps its messages in order, and can be cut after any of them.
 
 import { resultOutcome } from "../../src/jobs/items.ts";
+import { rowsBySession } from "../../src/jobs/tables/sessionrows.ts";
 import { splitWarned } from "../../src/jobs/warnings.ts";
 import { limits } from "../../src/limits.ts";
 import type {
@@ -17,7 +18,7 @@ import type {
 import type { ResultBatch, StartBatch } from "../../src/worker/types.ts";
 import { batchOf } from "../support/call-starts.ts";
 import { SimFace } from "./face.ts";
-import { SLOTS } from "./node.ts";
+import { SLOTS, type SimNode } from "./node.ts";
 import { demand } from "./oracle.ts";
 import { OVERRUN_TYPE, type OverrunFace } from "./overruns.ts";
 import type { WorkerSimContext } from "./remotes.ts";
@@ -227,6 +228,17 @@ class HttpWorkerProcess {
   }
 }
 
+/** The worker forgets a confirmed result, so the member must have applied the end of its attempt. */
+function checkConfirmed({ assembled, id }: SimNode, { worker }: TakeCall, verdict: CallVerdict): void {
+  const state = assembled?.replica.state;
+  if (state === undefined || verdict.kind !== "taken" || verdict.confirmed === undefined) return;
+  const slots = rowsBySession(state.live).get(state.nodes.find(worker.node)?.session ?? -1) ?? [];
+  for (const token of verdict.confirmed) {
+    const hasEnded = token <= state.tokenCounter && !slots.some((slot) => state.occupies(slot) && state.live.token[slot] === token);
+    demand(hasEnded, "H6f", `${id} confirms the result of token ${token} before it has applied that attempt's end`);
+  }
+}
+
 export class SimHttpWorkers {
   private readonly around: WorkerSimContext;
   private readonly workers = new Map<string, HttpWorkerProcess>();
@@ -309,7 +321,10 @@ export class SimHttpWorkers {
     const [up, down] = [inOrder(), inOrder()];
     const tell = (message: CallMessage): void => up(() => node.up && world.at(0, () => node.called(message, this.reply), process));
     if (!node.up) answered({ kind: "refused", code: "unavailable", text: "connection refused" });
-    this.standing.set(id, (verdict) => down(() => answered(verdict)));
+    this.standing.set(id, (verdict) => {
+      this.around.guard(() => checkConfirmed(node, call, verdict));
+      down(() => answered(verdict));
+    });
     tell({ kind: "call", id, call });
     return { send: (results) => tell({ kind: "results", id, results }), cut: () => tell({ kind: "hang_up", id }) };
   }

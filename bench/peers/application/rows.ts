@@ -116,7 +116,7 @@ async function warmUp(application: RunningApplication, row: Row, sizes: Applicat
   const { warmUpMs, roundMs } = sizes;
   if (row.purpose === "fleet") {
     for (const untilMs = performance.now() + warmUpMs * sizes.fleetTimes; ;) {
-      const result = await application.arrive({ perSecond: sizes.fleetPerSecond, forMs: warmUpMs / 3 });
+      const result = await application.arrive({ perSecond: sizes.fleetPerSecond, forMs: warmUpMs });
       if (performance.now() >= untilMs) return result;
     }
   }
@@ -126,19 +126,23 @@ async function warmUp(application: RunningApplication, row: Row, sizes: Applicat
   return row.round(application, { ...sizes, roundMs: warmUpMs, backlogMs: warmUpMs }, first);
 }
 
+/** V8 discards compiled code in a process that rests for long. If each side warmed up in one go, only the last would still be warm. */
+const WARM_UP_PARTS = 3;
+
 /** Measures one scenario on applications that are already connected. They take turns, and a different one goes first in each round. */
 export async function inTurns(applications: readonly RunningApplication[], row: Row, sizes: ApplicationSizes): Promise<Figure[]> {
   const sides = applications.map((application) => ({ application, results: [] as RoundResult[] }));
-  for (let round = 0; round <= sizes.rounds; round++) {
+  const part = { ...sizes, warmUpMs: sizes.warmUpMs / WARM_UP_PARTS };
+  for (let round = 0; round < WARM_UP_PARTS + sizes.rounds; round++) {
     const first = round % sides.length;
     for (const { application, results } of [...sides.slice(first), ...sides.slice(0, first)]) {
-      const previous = results.at(-1);
-      results.push(await (previous === undefined ? warmUp(application, row, sizes) : row.round(application, sizes, previous)));
+      const previous = round < WARM_UP_PARTS ? undefined : results.at(-1);
+      results.push(await (previous === undefined ? warmUp(application, row, part) : row.round(application, sizes, previous)));
       await application.settle();
     }
   }
   return sides.flatMap(({ application, results }) =>
-    row.figures(results.slice(1), sizes).map((each) => ({ of: application.name, ...each })),
+    row.figures(results.slice(WARM_UP_PARTS), sizes).map((each) => ({ of: application.name, ...each })),
   );
 }
 
