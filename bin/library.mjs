@@ -51,7 +51,16 @@ async function bundle(entries, format, extension) {
     if (foreign !== undefined) throw new Error(`${name} must not depend on ${foreign.path}`);
   }
   // The bundle was minified, which dropped its comments. Reformat it, so that the code is readable in stack traces.
-  for (const { path, text } of outputFiles) write(basename(path), (await transform(text)).code);
+  for (const { path, text } of outputFiles) write(basename(path), await readable(text));
+}
+
+/** Tabs make the package smaller. Formatting it again shows that none has got into a string. */
+async function readable(text) {
+  const { code } = await transform(text);
+  const withTabs = code.replaceAll(/^(?: {2})+/gm, (spaces) => "\t".repeat(spaces.length / 2));
+  const [before, after] = await Promise.all([code, withTabs].map((each) => transform(each, { minifyWhitespace: true })));
+  if (before.code !== after.code) throw new Error("a string of the library has a line that begins with spaces");
+  return withTabs;
 }
 
 /** Copies a module's type declarations and, recursively, the declarations of the modules that it imports. */

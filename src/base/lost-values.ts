@@ -6,7 +6,7 @@ const LOST = "~pawl:lost";
 const NUMBERS = ["NaN", "Infinity", "-Infinity"];
 const OPAQUE_KINDS = new Set(
   `Map Set WeakMap WeakSet Promise Error DOMException RegExp ArrayBuffer DataView Blob File Request Response Headers ReadableStream FormData
-  URLSearchParams Generator AsyncGenerator`.split(/\s+/),
+URLSearchParams Generator AsyncGenerator`.split(/\s+/),
 );
 /** Promises, JSON and loggers look these up in any value. */
 const PROBED: readonly PropertyKey[] = ["then", "toJSON", "constructor"];

@@ -9,6 +9,7 @@ import { IS_FINAL, IS_UNCOUNTED, IS_UNREADABLE, WAIT_MS } from "./errors.ts";
 export const DELAY_CUT = "Retry waits at most an hour, whatever maxDelay is; to wait longer, pass `count: false`";
 
 const CAUSES_MAX = 5;
+const FIRST_FRAME = "\n    at ";
 const UNREADABLE = "the handler threw a value that can't be read";
 
 /** Turns a thrown error into a failed outcome. Also writes its stack trace and causes to the attempt's output. */
@@ -29,7 +30,7 @@ export function thrownOutcome(thrown: unknown, output: OutputSink): RunOutcome {
 function traceOf(thrown: unknown): string {
   if (typeof thrown === "string") return thrown;
   const isOrdinary = thrown instanceof Error && Object.getPrototypeOf(thrown) === Error.prototype && Reflect.ownKeys(thrown).length === 2;
-  const isWhole = isOrdinary && thrown.stack?.startsWith(`Error: ${thrown.message}\n    at `) === true;
+  const isWhole = isOrdinary && thrown.stack?.startsWith(`Error: ${thrown.message}${FIRST_FRAME}`) === true;
   return isWhole ? (thrown.stack as string) : inspect(thrown, { depth: CAUSES_MAX });
 }
 
