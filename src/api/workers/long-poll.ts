@@ -32,7 +32,7 @@ export type TakeParts = {
 
 /** `ended` is set to the reason once the request is aborted. */
 type Request = { readonly id: number; ended: CallVerdict | undefined };
-/** What it takes to store the output of an attempt that a standing call has brought. */
+/** The facts needed to store the output of an attempt that a standing call has delivered. */
 type Brought = { readonly idSpace: string; readonly sequence: number; readonly attempt: number; readonly settings: SpecSettings };
 
 /** Errors that mean the attempt is over, so its checkpoint is no longer needed. */
@@ -111,7 +111,7 @@ export class TakeCalls {
     link.listen((bytes) => this.held.add(() => this.passPart(id, body, bytes, brought)));
   }
 
-  /** What isn't passed on stays unconfirmed. The worker's next call has it again, and is told what is wrong. */
+  /** A result that isn't passed on stays unconfirmed. The worker repeats it in its next call, whose response names any error. */
   private passPart(id: number, first: Partial<TakeBody>, bytes: Uint8Array, brought: Map<number, Brought>): void {
     // The next call may have stored the output by now.
     if (!this.waiting.has(id)) return;

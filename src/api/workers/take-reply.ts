@@ -27,7 +27,7 @@ export type Recipient = {
 };
 
 const SHARD = 0;
-/** What every response offers. Workers wait for a name before they use its fields. */
+/** The features that a final response lists. A worker uses the fields of a feature only after it has seen that name. */
 const FEATURES = ["progress", "steps", "overrun", "workflows", "keep_open", "hooks", "light_types", "current_step", "move"];
 const NOTHING: StartAbout = { deliverOnce: false };
 const out = new ByteWriter(16_384, 512 * 1024);
