@@ -104,6 +104,36 @@ test("all executions of one job are listed page by page, while the oldest and th
   }
 });
 
+test("a job's page has its run once and no other job's, whenever the run ends and its row is taken", async () => {
+  for (let moment = 0; moment < 24; moment++) {
+    const machine = new Machine();
+    const session = machine.up("node");
+    const begin = (jobId: string): void => {
+      machine.create(jobId, spec(at(machine.clockMs)), machine.clockMs);
+      machine.fire(jobId, 0, session);
+    };
+    begin("own");
+    const ownId = executionId(machine.state.idSpace, machine.state.live.sequence[machine.only("own")] as number);
+    let left = moment;
+    const mayEnd = (): void => {
+      if (left-- !== 0) return;
+      machine.result(machine.only("own"), "completed");
+      begin("other");
+    };
+    const soon = (work: () => void): void =>
+      realSystem.soon(() => {
+        mayEnd();
+        work();
+        mayEnd();
+      });
+    const query = { kind: "executions", filter: { jobId: "own" }, limit: 10 } as const;
+    const queries = queriesOf(machine, { ...busySystem(), soon });
+    // With several reads, each step waits for a turn.
+    const pages = await Promise.all([pagesOf(queries, query), pagesOf(queries, query), pagesOf(queries, query)]);
+    assert.deepEqual(pages, [[[ownId]], [[ownId]], [[ownId]]], `at moment ${moment}`);
+  }
+});
+
 test("jobs by how their newest run ended are those that go on: what became of the others is their status", async () => {
   const machine = new Machine();
   const session = machine.up("node");

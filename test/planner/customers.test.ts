@@ -204,19 +204,22 @@ test("jobs that start in the entry that creates them take turns too", () => {
   assert.deepEqual(shop.starts.toSorted(), ["a", "b"]);
 });
 
-test("an old backlog's claim on a node doesn't put it ahead of the other keys", () => {
-  const shop = new Shop({ fair: true });
-  shop.machine.up("idle", { tags: ["other"] });
-  shop.machine.up("n", { slots: 1, tags: ["x", "y"], incarnation: 2 });
-  shop.add("a", 5, key("a", { maxConcurrent: 9, placement: { tags: ["x"], mode: "all" } }));
-  shop.run(1);
-  for (let i = 0; i < 30; i++) shop.add(`c${i}`, 1, key(`c${i}`, { placement: { tags: ["y"], mode: "all" } }), at(NOON + 1));
-  for (let i = 0; i < 30; i++) {
-    shop.leader.pass(11 * SECOND);
-    shop.leader.settle();
-    assert.match(shop.run(1), /^c/);
-  }
-});
+// With long jobs, the other keys get claims of their own. With short ones, only the backlog has one.
+for (const stepMs of [11 * SECOND, SECOND]) {
+  test(`an old backlog's claim on a node doesn't put it ahead of the other keys, whose jobs take ${stepMs} ms`, () => {
+    const shop = new Shop({ fair: true });
+    shop.machine.up("idle", { tags: ["other"] });
+    shop.machine.up("n", { slots: 1, tags: ["x", "y"], incarnation: 2 });
+    shop.add("a", 5, key("a", { maxConcurrent: 9, placement: { tags: ["x"], mode: "all" } }));
+    shop.run(1);
+    for (let i = 0; i < 60; i++) shop.add(`c${i}`, 1, key(`c${i}`, { placement: { tags: ["y"], mode: "all" } }), at(NOON + 1));
+    for (let i = 0; i < 60; i++) {
+      shop.leader.pass(stepMs);
+      shop.leader.settle();
+      assert.match(shop.run(1), /^c/);
+    }
+  });
+}
 
 test("a namespace gains no turns by adding queues, and has the weight of its default queue", () => {
   const shop = new Shop();

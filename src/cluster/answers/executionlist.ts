@@ -26,6 +26,7 @@ import { recordBits, WARNED_BIT } from "../../jobs/warnings.ts";
 import type { Found, HistoryPage } from "../../storage/history/historysearch.ts";
 import { cursorOf } from "./cursor.ts";
 import type { Owners } from "./owners.ts";
+import type { ChainLookup } from "./recentruns.ts";
 import type { HistoryReader } from "./stores.ts";
 import { SeenRecords } from "./namespaces/visibility.ts";
 import type { Read } from "./slices.ts";
@@ -50,8 +51,10 @@ export class ExecutionList {
   private readonly history: HistoryReader;
   private readonly owners: Owners;
   private readonly index: RunIndex;
+  private readonly chainOf: ChainLookup;
 
-  constructor(state: State, history: HistoryReader, owners: Owners, index: RunIndex) {
+  constructor(state: State, history: HistoryReader, owners: Owners, index: RunIndex, chainOf: ChainLookup) {
+    this.chainOf = chainOf;
     this.index = index;
     this.state = state;
     this.history = history;
@@ -188,29 +191,29 @@ export class ExecutionList {
     return row.ordinal <= countUpTo && (ranOn === undefined || nodeOfRecord(this.state, row) === ranOn) && admits?.(row) !== false;
   }
 
-  /** Executions of the job that has this number now, or of one that ended, whose newest record this is. */
-  async ofJob(
-    read: Read, jobId: string, at: { job: number; newest: number }, filter: ExecutionFilter, limit: number, cursor: string | undefined,
-  ): Promise<Page<ExecutionView>> {
+  /** Between two steps a run can end, and another job can take the row. So each part looks the job up when it begins. */
+  async ofJob(read: Read, jobId: string, filter: ExecutionFilter, limit: number, cursor: string | undefined): Promise<Page<ExecutionView>> {
     const [part, place] = cursorOf(cursor, "l", "h");
     const items: ExecutionView[] = [];
     if (jobMatcher(this.state, filter)?.(jobId) === false) {
       if (filter.isWide !== true) return { items };
-      const all = await this.ofJob(read, jobId, at, withoutSearch(filter), limit, cursor);
+      const all = await this.ofJob(read, jobId, withoutSearch(filter), limit, cursor);
       return { ...all, items: all.items.filter((run) => containsError(searchOf(filter), run.jobType, noteOf(run))) };
     }
-    if (part === "l" && at.job !== 0 && mayBeLive(filter)) {
+    if (part === "l" && mayBeLive(filter)) {
       const below = place === undefined ? Number.POSITIVE_INFINITY : Number(place);
-      const seen = await this.liveOf(read, at.job, jobId, filter, limit, below, items);
+      const seen = await this.liveOf(read, jobId, filter, limit, below, items);
       if (seen !== 0) return { items, cursor: `l:${seen}` };
     }
     const endingMask = maskOf(filter);
     if (endingMask === 0) return { items };
+    const at = this.chainOf(jobId) ?? { job: 0, newest: 0 };
     const [ordinal = at.newest, below = Number.MAX_SAFE_INTEGER] = part === "h" ? (place as string).split(".").map(Number) : [];
-    if (part === "h") await this.checkChain(jobId, ordinal);
     const to = { ordinal, below, job: at.job };
     const isInTable = at.job !== 0 && !this.state.jobs.has(at.job, jobFlags.revived);
-    do await this.chain(read, { jobId, isInTable }, filter, limit, endingMask, to, items);
+    const listed = new Set(items.map(({ executionId }) => executionId));
+    if (part === "h") await this.checkChain(jobId, ordinal);
+    do await this.chain(read, { jobId, isInTable, listed }, filter, limit, endingMask, to, items);
     while (await this.crossGap(read, jobId, to));
     return to.ordinal === 0 ? { items } : { items, cursor: `h:${to.ordinal}.${Math.min(to.below, to.ordinal + 1)}` };
   }
@@ -220,9 +223,11 @@ export class ExecutionList {
    * Between two steps any of them may end: then the place is found anew from the front.
    */
   private async liveOf(
-    read: Read, job: number, jobId: string, filter: ExecutionFilter, limit: number, below: number, items: ExecutionView[],
+    read: Read, jobId: string, filter: ExecutionFilter, limit: number, below: number, items: ExecutionView[],
   ): Promise<number> {
     const { jobs, live } = this.state;
+    const job = this.chainOf(jobId)?.job ?? 0;
+    if (job === 0) return 0;
     const generation = jobs.generation[job];
     const wanted = liveMask(filter);
     const session = this.sessionOf(filter);
@@ -270,7 +275,7 @@ export class ExecutionList {
 
   /** Fills `items` with records of a chain from one on, and moves `to` to the one to go on with, 0 at the end. */
   private async chain(
-    read: Read, { jobId, isInTable }: { jobId: string; isInTable: boolean },
+    read: Read, { jobId, isInTable, listed }: { jobId: string; isInTable: boolean; listed: ReadonlySet<string> },
     filter: ExecutionFilter, limit: number, endingMask: number, to: ChainAt, items: ExecutionView[],
   ): Promise<void> {
     if (items.length >= limit) return;
@@ -280,8 +285,10 @@ export class ExecutionList {
       if (row === undefined && isLostRecord(this.state, to.ordinal)) return true;
       to.ordinal = row?.previous ?? 0;
       to.job = row?.job ?? 0;
-      if (row && recordFits(row, filter, endingMask) && this.passes(row, filter)) items.push(showRecord(this.state, row, jobId));
-      else if (row && to.ordinal !== 0 && byIndex) byIndex = this.skip(row.job, filter, endingMask, to);
+      if (row && recordFits(row, filter, endingMask) && this.passes(row, filter)) {
+        const run = showRecord(this.state, row, jobId);
+        if (!listed.has(run.executionId)) items.push(run);
+      } else if (row && to.ordinal !== 0 && byIndex) byIndex = this.skip(row.job, filter, endingMask, to);
       return to.ordinal === 0 || items.length >= limit;
     });
   }

@@ -132,7 +132,8 @@ export class Queries {
     this.jobs = new JobList(state, history, cold, () => system.monotonicMs());
     this.sorted = new SortedJobs(state, this.jobs, this.slices, system);
     this.sortedRuns = new SortedRuns(system);
-    this.executions = new ExecutionList(state, history, this.owners, new RunIndex({ state, history, cold, jobs: this.jobs }));
+    const index = new RunIndex({ state, history, cold, jobs: this.jobs });
+    this.executions = new ExecutionList(state, history, this.owners, index, (jobId) => this.chainOf(jobId));
     this.followUps = new FollowUps({ state, cold, slices: this.slices, kept, ahead: new ReadAhead(system), retentionDays });
     this.recent = new RecentRuns(state, history, (jobId) => this.chainOf(jobId));
     this.jobTypes = new JobTypeCounts(state, kept, this.slices);
@@ -366,7 +367,7 @@ export class Queries {
       return true;
     });
     if (at === undefined) throw noJob(jobId);
-    const page = await this.executions.ofJob(read, jobId, at, filter, limit, cursor);
+    const page = await this.executions.ofJob(read, jobId, filter, limit, cursor);
     return hasEvents ? { ...page, items: page.items.map((run) => withEvent(this.state, run)) } : page;
   }
 
