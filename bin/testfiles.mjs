@@ -61,7 +61,7 @@ const required = [
   "released/older-",
 ];
 /** These depend on how long elections and leases take, so no other cluster runs beside them. */
-const alone = under("process", "failover pause chaos on-time health payload-costs oidc");
+const alone = under("process", "failover pause chaos on-time health payload-costs oidc power-cuts");
 /** These run several clusters at once. */
 const wide = [...under("process", "deploy workercheck"), "python/cases.", "dashboard/pages."];
 /** Each case of these files is a group of its own. The module exports the cases' `names`, and the environment variable selects one. */

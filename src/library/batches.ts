@@ -1,5 +1,5 @@
 // Batches new jobs into requests. A single job is sent immediately. Jobs share a request if they are added in the same turn of the event
-// loop, or while a request of several jobs is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so
+// loop, or while a request of many jobs is in flight. A batch fits into one of the chunks that the server splits bulk requests into, so
 // it is applied atomically and can be retried as a whole. A batch waits for any earlier one with a job of the same concurrency key, so
 // that the jobs are created in order.
 
@@ -42,7 +42,7 @@ type Batch = {
   readonly earlier: Set<Promise<PawlError | void>>;
   done?: Promise<PawlError | void>;
 };
-/** Only jobs with the same query parameters can share a request. `shared` counts the requests in flight that have several jobs. */
+/** Only jobs with the same query parameters can share a request. `shared` counts the requests in flight that have many jobs. */
 type Lane = { readonly query: string; readonly waiting: Batch[]; inFlight: number; shared: number; isScheduled: boolean };
 
 const LINE_END = "}\n";
@@ -123,8 +123,9 @@ class JobBatches {
 
   private async send(lane: Lane, batch: Batch): Promise<void> {
     const { entries, earlier } = batch;
+    const isShared = entries.length >= libraryLimits.holdingBatchJobs;
     lane.inFlight++;
-    lane.shared += Number(entries.length > 1);
+    lane.shared += Number(isShared);
     try {
       for (const done of earlier) {
         const obstacle = await done;
@@ -138,7 +139,7 @@ class JobBatches {
       if (outage !== undefined) shedBacklog(lane, outage);
     }
     lane.inFlight--;
-    lane.shared -= Number(entries.length > 1);
+    lane.shared -= Number(isShared);
     this.schedule(lane);
   }
 

@@ -4,8 +4,10 @@ export const libraryLimits = {
   /** How long a call keeps retrying by default. */
   retryForMs: 15_000,
   socketsPerServerMax: 64,
-  /** How many batches can be in flight at once. While one with several jobs is, the next is sent only once it is full. */
+  /** How many batches can be in flight at once. */
   batchesInFlightMax: 4,
+  /** While a batch of so many jobs is in flight, the next is sent only once it is full. Fewer jobs may have met by chance. */
+  holdingBatchJobs: 8,
   /** A batch with so many jobs leaves without waiting for the end of the turn. */
   earlyBatchJobs: 32,
   /** `enqueueMany` sends this many jobs before it checks for failures. */

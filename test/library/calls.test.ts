@@ -5,7 +5,8 @@ import { test } from "node:test";
 import { derivedId } from "../../src/base/derived-ids.ts";
 import { groupLabel, keyText } from "../../src/library/ids.ts";
 import { defineJob, type JobHandle, type PawlError } from "../../src/library/index.ts";
-import { Scripted, dated } from "./support.ts";
+import { libraryLimits } from "../../src/limits/library.ts";
+import { Scripted, dated, type Exchange } from "./support.ts";
 import vectors from "./vectors.json" with { type: "json" };
 
 const mail = defineJob<unknown>("mail");
@@ -20,22 +21,25 @@ test("ids and group labels match the vectors that Python uses", async () => {
   for (const { then, payloads, label } of vectors.groups) assert.equal(await groupLabel(then, payloads), label);
 });
 
-test("a lone call leaves at once and holds up no other, those behind a batch share the next, and each keeps its outcome", async () => {
+test("a few calls leave at once and hold up no other, those behind many share the next batch, and each keeps its outcome", async () => {
   const cluster = new Scripted();
   const calls = [ended(cluster.pawl.enqueue(mail, 0))];
   const lone = await cluster.one();
   assert.deepEqual([lone.path, lone.headers["idempotency-key"]], ["/api/v1/jobs?if_exists=keep&declare_type=true", undefined]);
   assert.match(String(lone.lines[0]?.["job_id"]), /^\w{8}-\w{4}-7\w{3}-[89ab]\w{3}-\w{12}$/);
-  calls.push(ended(cluster.pawl.enqueue(mail, 0)), ended(cluster.pawl.enqueue(mail, 0)));
-  const batch = await cluster.one();
+  const enqueue = (count: number): Promise<Exchange> => {
+    for (let left = count; left > 0; left--) calls.push(ended(cluster.pawl.enqueue(mail, 0)));
+    return cluster.one();
+  };
+  const batches = [await enqueue(2), await enqueue(libraryLimits.holdingBatchJobs)];
   for (const key of [1, 2]) {
     calls.push(ended(cluster.pawl.enqueue(mail, key, { key })));
     assert.deepEqual(await cluster.sent(), []);
   }
-  batch.reply({ line: 1, status: "submitted" }, { line: 2, status: "submitted" }, { done: true });
+  for (const { lines, reply } of batches) reply(...lines.map((_, at) => ({ line: at + 1, status: "submitted" })), { done: true });
   (await cluster.one()).reply({ line: 1, error: { code: "capacity" } }, { line: 2, status: "kept" }, { done: true });
   lone.reply({ status: "submitted" });
-  assert.deepEqual(await Promise.all(calls), ["submitted", "submitted", "submitted", "capacity rejected", "kept"]);
+  assert.deepEqual(await Promise.all(calls), [...calls.slice(2).map(() => "submitted"), "capacity rejected", "kept"]);
 });
 
 test("a batch of sets outlasts an election unchanged, and a refusal after a lost try is unknown", async () => {

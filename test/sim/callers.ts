@@ -1,6 +1,7 @@
 // Owns: simulated callers of the API that create, change and delete jobs at random nodes with Idempotency-Keys, repeat what was not
 // acknowledged, and remember every answer (P1, P2, I11). Each change of a definition writes its own key into the description.
 
+import { ChangeWriter, unpackChanges, type UnpackedChange } from "../../src/cluster/packed-changes.ts";
 import { PawlError } from "../../src/base/errors.ts";
 import { findJob } from "../../src/jobs/apply/applychanges.ts";
 import { Bulk, BulkWriter } from "../../src/jobs/bulk.ts";
@@ -331,7 +332,7 @@ export class Callers {
     attempted.process = node.process;
     let answered = false;
     const process = node.process;
-    node.assembled?.replica.submit(own(attempted.change), { scope: attempted.key, bodyHash: "b" }, 200, (outcome) => {
+    node.assembled?.replica.submit(asInCore(attempted.change), { scope: attempted.key, bodyHash: "b" }, 200, (outcome) => {
       demand(!answered, "P2", `change ${attempted.key} was answered twice`);
       answered = true;
       if (process?.alive) this.answered(attempted, outcome, node);
@@ -411,10 +412,16 @@ export class Callers {
   }
 }
 
-/** A change that the core may keep, and write into. */
-function own(change: Change): Change {
-  return change.kind === "create_many" ? { ...change, batch: change.batch.slice() } : change;
+/** A batch crosses between the threads as bytes, which the core may keep, and write into. */
+function asInCore(change: Change): Change {
+  if (change.kind !== "create_many") return change;
+  if (change.by === undefined) return { ...change, batch: change.batch.slice() };
+  changeWriter.batch(0, change.by, undefined, change.batch);
+  return (unpackChanges(changeWriter.take(), undefined).changes[0] as UnpackedChange).change;
 }
+
+/** As in a node, one writer serves all callers. */
+const changeWriter = new ChangeWriter();
 
 type One = Exclude<Change, { kind: "create_many" }>;
 

@@ -1,7 +1,9 @@
 // Simulated HTTP workers that follow docs/http-workers.md. They may be killed, go silent or leave. Each request goes to a random member.
 // Messages are dropped, duplicated, delayed and reordered. The invariant checker is told whenever an attempt starts.
-// Some of their calls stand. Those have a stream, which keeps its messages in order, and can be cut after any of them.
+// Some of their calls stand. Those have a stream, which keeps its messages in order, and can be cut after any of them. Its reader
+// may stall, and the member ends the call when the worker's token or rights change. Messages cross between the threads as bytes.
 
+import { packReplies, unpackReplies } from "../../src/cluster/workers/call-replies.ts";
 import { resultOutcome } from "../../src/jobs/items.ts";
 import { rowsBySession } from "../../src/jobs/tables/sessionrows.ts";
 import { splitWarned } from "../../src/jobs/warnings.ts";
@@ -9,6 +11,7 @@ import { limits } from "../../src/limits.ts";
 import type {
   CallingWorker,
   CallMessage,
+  CallReply,
   CallResult,
   CallStep,
   CallVerdict,
@@ -319,17 +322,29 @@ export class SimHttpWorkers {
       };
     };
     const [up, down] = [inOrder(), inOrder()];
-    const tell = (message: CallMessage): void => up(() => node.up && world.at(0, () => node.called(message, this.reply), process));
+    let isRevoked = false;
+    const pass = (message: CallMessage): void => void (isRevoked || node.called(message, this.reply));
+    const tell = (message: CallMessage): void => up(() => node.up && world.at(0, () => pass(message), process));
     if (!node.up) answered({ kind: "refused", code: "unavailable", text: "connection refused" });
     this.standing.set(id, (verdict) => {
       this.around.guard(() => checkConfirmed(node, call, verdict));
-      down(() => answered(verdict));
+      if (!isRevoked) down(() => answered(verdict));
     });
+    // The core hears of it a moment later, and what it replies meanwhile is dropped.
+    const revoke = (): void => {
+      if (!this.standing.has(id)) return;
+      isRevoked = true;
+      this.around.note("a standing call lost its token");
+      world.at(world.between(0, 3), () => node.called({ kind: "hang_up", id }, this.reply), process);
+      down(() => answered({ kind: "refused", code: "unavailable", text: "the token or its permissions changed; call again" }));
+    };
+    if (this.around.storming && world.chance(0.2)) world.at(world.between(3, STAND_MS), revoke, process);
     tell({ kind: "call", id, call });
     return { send: (results) => tell({ kind: "results", id, results }), cut: () => tell({ kind: "hang_up", id }) };
   }
 
-  private readonly reply = (reply: { readonly id: number } & CallVerdict): void => {
+  private readonly reply = (sent: CallReply): void => {
+    const reply = unpackReplies(packReplies([sent]))[0] as CallReply;
     const standing = this.standing.get(reply.id);
     if (reply.kind !== "taken" || reply.isInterim !== true) this.standing.delete(reply.id);
     if (standing !== undefined) return standing(reply);

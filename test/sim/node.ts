@@ -258,7 +258,7 @@ export class SimNode {
 
   /** What the main thread passes on for an HTTP worker. */
   called(message: CallMessage, reply: (reply: CallReply) => void): void {
-    if (this.system) this.attached?.httpWorkers({ system: this.system, reply }).receive(message);
+    if (this.system) this.attached?.httpWorkers({ system: this.system, reply }).receive(JSON.parse(JSON.stringify(message)));
   }
 
   private assemble(process: Process, system: System, disk: SimDisk): Promise<Assembled> {
