@@ -64,6 +64,9 @@ export function bulkRoutes(backend: Backend, system: System): readonly Route[] {
   ];
 }
 
+/** A list from a stream is a single chunk, and a busy library has several in flight. */
+const WHOLE_LIST_SHARE = 0.5;
+
 type Shares = { readonly window: BulkWindow; readonly open: FairShare };
 
 async function answerInParts(request: Parts, body: BodyStream, { window, open }: Shares, isProxied: boolean): Promise<Result> {
@@ -84,7 +87,7 @@ async function answerAtOnce(request: Parts, body: ListBody, ofLarge?: Shares): P
   const bytes = body instanceof BodyStream ? await body.readAll().finally(() => body.leave()) : body;
   let text = "";
   const list = new ListOfJobs(request, { destroyed: false, push: (lines) => (text += lines) }, ofLarge?.window);
-  const release = ofLarge?.open.take(request.caller.name, 1, (why) => list.displace(why));
+  const release = ofLarge?.open.take(request.caller.name, WHOLE_LIST_SHARE, (why) => list.displace(why));
   try {
     await list.runWhole(bytes);
   } finally {

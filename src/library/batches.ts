@@ -92,10 +92,14 @@ class JobBatches {
     return lane;
   }
 
+  private hasRoom({ inFlight }: Lane): boolean {
+    return inFlight < (this.isStreaming ? libraryLimits.streamedBatchesInFlightMax : libraryLimits.batchesInFlightMax);
+  }
+
   /** The member works on the first jobs of a burst while the application adds the next. */
   private sendEarly(lane: Lane): void {
     const isEnough = lane.waiting.length > 1 || (lane.waiting[0] as Batch).entries.length >= libraryLimits.earlyBatchJobs;
-    if (isEnough && lane.inFlight < libraryLimits.batchesInFlightMax) void this.send(lane, lane.waiting.shift() as Batch);
+    if (isEnough && this.hasRoom(lane)) void this.send(lane, lane.waiting.shift() as Batch);
   }
 
   /** A batch waits only for batches with lower numbers, so that two can't wait for each other. */
@@ -114,7 +118,7 @@ class JobBatches {
     lane.isScheduled = true;
     this.link.system.soon(() => {
       lane.isScheduled = false;
-      while (lane.waiting.length > Math.min(lane.shared, 1) && lane.inFlight < libraryLimits.batchesInFlightMax) {
+      while (lane.waiting.length > Math.min(lane.shared, 1) && this.hasRoom(lane)) {
         void this.send(lane, lane.waiting.shift() as Batch);
       }
       if (lane.inFlight === 0) this.lanes.delete(lane.query);

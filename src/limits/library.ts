@@ -4,8 +4,9 @@ export const libraryLimits = {
   /** How long a call keeps retrying by default. */
   retryForMs: 15_000,
   socketsPerServerMax: 64,
-  /** How many batches can be in flight at once. */
+  /** How many batches can be in flight at once. Those of a stream take half the room on a member, and more keep it busy while it syncs. */
   batchesInFlightMax: 4,
+  streamedBatchesInFlightMax: 8,
   /** While a batch of so many jobs is in flight, the next is sent only once it is full. Fewer jobs may have met by chance. */
   holdingBatchJobs: 8,
   /** A batch with so many jobs leaves without waiting for the end of the turn. */

@@ -39,7 +39,7 @@ test("a stream of large batches isn't used again after it has left one unanswere
 });
 
 test("a member keeps few bytes of parts that no route listens to", () => {
-  const call = new StandingCall(() => undefined);
+  const call = new StandingCall("1000", () => undefined);
   for (let left = streamLimits.requestsMax; left > 0; left--) call.receive(new Uint8Array(streamLimits.bodyMaxBytes));
   let bytes = 0;
   call.listen(({ length }) => (bytes += length));
