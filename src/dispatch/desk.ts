@@ -29,7 +29,7 @@ import { runTimes } from "./runtimes.ts";
 import { sessionEndText, type EndedSession } from "./session-ends.ts";
 import { unconfirmedStarts } from "./unconfirmed.ts";
 import { isUnreadable, unreadablePauseMs } from "./unreadable.ts";
-import { waitsWhileUnavailable } from "../jobs/targets/rules.ts";
+import { restartPauseMs } from "../jobs/targets/rules.ts";
 import { supports } from "../base/state-versions.ts";
 
 /** What became of results beside verdicts, for as long as who made this lives. `refused`: by whose or which attempt they were of. */
@@ -349,15 +349,14 @@ export class LeaderDesk {
       }
       const isUnsent = item.outcome === resultOutcome.unsent;
       const isDown = runs && item.outcome === resultOutcome.failed && item.cause === "unavailable";
-      const isWaiting = isDown && waitsWhileUnavailable(this.state, slot);
-      if (isWaiting) item.outcome = resultOutcome.unsent;
       const failed = item.outcome === resultOutcome.failed || item.outcome === resultOutcome.timeout || isUnsent;
       // A distance: both instants are of the node's clock, which may be another time than the leader's.
       const waitMs = item.retryAtMs === 0 ? 0 : item.retryAtMs - item.endAtMs;
       const isGivenBack = item.outcome === resultOutcome.notStarted && waitMs > 0;
       if (runs && isGivenBack) this.counts.givenBack++;
-      const laterMs = isGivenBack || isWaiting ? this.io.later(waitMs) : 0;
-      const retryAtMs = (runs && (failed || isWaiting) ? this.io.retryAt(slot, nowMs, waitMs) : 0) || laterMs;
+      const laterMs = isGivenBack ? this.io.later(waitMs) : 0;
+      const pauseMs = isDown && waitMs <= 0 ? restartPauseMs(this.state, slot) : waitMs;
+      const retryAtMs = (runs && failed ? this.io.retryAt(slot, nowMs, pauseMs) : 0) || laterMs;
       const { startAtMs, endAtMs } = runs ? runTimes(item, live.startedAtMs[slot] as number) : item;
       this.shortestRunMs = Math.min(this.shortestRunMs, startAtMs === 0 ? 0 : endAtMs - startAtMs);
       if (runs && item.isNamed) {

@@ -6,6 +6,10 @@ export const targetLimits = {
   waitMinMs: 1_000,
   waitMaxMs: 365 * DAY_MS,
 
+  /** The pauses of a one-off job without a retry policy after a 502 or 503. */
+  firstRestartPauseMs: 30_000,
+  lastRestartPauseMs: 5 * MINUTE_MS,
+
   // Apply reads these seven, so a change needs a new state version.
   /** A request frees its slot once it has gone unanswered for this long. Up to `freedMax` do so on each node. */
   unansweredMs: 5_000,

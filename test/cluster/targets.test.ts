@@ -294,17 +294,33 @@ for (const [name, receiver] of Object.entries(outages)) {
     await site.pass(MINUTE);
     assert.deepEqual(site.delivered, ids);
   });
-
-  test(`H59e: a job fails once its target ${name} for over ten minutes`, async () => {
-    const site = await Site.opened();
-    site.hosts["app"] = receiver;
-    await site.add("app");
-    await site.pass(9 * MINUTE);
-    assert.equal(site.cluster.state.live.pool.count, 1);
-    await site.pass(3 * MINUTE);
-    assert.equal(site.cluster.state.live.pool.count, 0);
-  });
 }
+
+test("H59e: a job fails once its target refuses connections for over ten minutes", async () => {
+  const site = await Site.opened();
+  site.hosts["app"] = refuses;
+  await site.add("app");
+  await site.pass(9 * MINUTE);
+  assert.equal(site.cluster.state.live.pool.count, 1);
+  await site.pass(3 * MINUTE);
+  assert.equal(site.cluster.state.live.pool.count, 0);
+});
+
+test("H59h: each request that got a 502 or 503 counts, and the pauses follow Retry-After and the job's expiry", async () => {
+  const site = await Site.opened();
+  const asks: Receiver = () => ({ ok: false, error: "status 503", cause: "unavailable", waitMs: 7 * SECOND });
+  Object.assign(site.hosts, { proxy: responds(502), router: responds(503), asks });
+  const ids = [await site.add("proxy"), await site.add("router", 1, { wait_for_target: "P1D" }), await site.add("asks")];
+  ids.push(await site.add("proxy", 1, { expires: "PT40S" }));
+  await site.pass(12 * MINUTE);
+  const pausesOf = (id: string): number[] => {
+    const times = site.requests.filter(({ jobId }) => jobId === id).map(({ atMs }) => atMs);
+    return times.slice(1).map((atMs, at) => Math.round((atMs - (times[at] as number)) / SECOND));
+  };
+  // oxfmt-ignore
+  assert.deepEqual(ids.map(pausesOf), [[30, 300], [30, 300], [7, 7], [20, 10]]);
+  assert.equal(site.cluster.state.live.pool.count, 0);
+});
 
 test("H59e: other statuses, retry policies and schedules don't wait, and an at-most-once request isn't repeated", async () => {
   const site = await Site.opened();
@@ -336,6 +352,6 @@ test("H12c: a run takes a corrected URL, unless it has sent a request", async ()
   for (const [host, fields] of jobs) ids.push(await site.add(host, 1, fields));
   await site.pass(2 * MINUTE);
   for (const jobId of ids) await site.cluster.change({ kind: "update", jobId, patch: { payload: { url: "http://up.test/" } } }, undefined);
-  await site.pass(2 * MINUTE);
+  await site.pass(5 * MINUTE);
   assert.deepEqual(site.delivered.toSorted(), ids.slice(0, 3));
 });

@@ -73,16 +73,13 @@ export const targets: readonly Mutant[] = [
     file: "src/jobs/apply/applychanges.ts", find: "  correctRuns(state, job);", put: "",
   }),
   mutant("H12a", "a run that got a 503 takes a new definition", siteTests, {
-    file: "src/jobs/apply/applyitems.ts", find: 'return cause !== "unavailable";', put: "return true;",
+    file: "src/jobs/apply/applyitems.ts", find: 'cause === "forbidden"', put: 'cause === "unavailable"',
   }),
-  mutant("H59i", "a 502 or 503 uses an attempt", siteTests, {
-    file: "src/dispatch/desk.ts", find: "if (isWaiting) item.outcome = resultOutcome.unsent;", put: "",
+  mutant("H59i", "a 502 or 503 is retried within seconds", siteTests, {
+    file: "src/dispatch/desk.ts", find: "isDown && waitMs <= 0", put: "false",
   }),
   mutant("H59i", "a run that waits by default is overtaken", siteTests, {
     file: apply, find: "const keepsPlace = waitsByDefault(state, slot);", put: "const keepsPlace = false;",
-  }),
-  mutant("H59h", "an at-most-once request is repeated after a 503", siteTests, {
-    file: rules, find: " || isAtMostOnce(state, slot)", put: "",
   }),
   mutant("H59e", "a job with its own retry policy waits", siteTests, {
     file: rules, find: " && hasDefaultRetry(spec)", put: "",

@@ -73,13 +73,16 @@ test("requests outlast a restart of their target and of Pawl, and a corrected UR
   for (const id of ordered) await client.jobs.submit(job(id, appPort, { concurrency_key: "k" }));
   await client.jobs.submit(job("proxied", proxyPort));
   await client.jobs.submit(job("misspelled", wrongPort));
-  await until("three attempts have gone by", PATIENCE_MS, () => proxy.paths.length > 3);
-  assert.match(JSON.stringify(await client.jobs.why("first")), /its target http:..127.0.0.1:\d+, which is unreachable/);
+  const isInBackoff = async (): Promise<boolean> => (await listed(client.executions, { job_id: "proxied" }))[0]?.detail === "retrying";
+  const isWaiting = async (): Promise<boolean> =>
+    /its target http:..127.0.0.1:\d+, which is unreachable/.test(JSON.stringify(await client.jobs.why("first")));
+  await until("the runs wait", PATIENCE_MS, async () => (await isInBackoff()) && isWaiting());
   await node.kill("SIGKILL");
   node.start();
   await node.ready();
   const app = await listen(t, appPort, 200);
   proxy.status = 200;
+  await client.jobs.wake("proxied");
   for (const id of [...ordered, "proxied"]) await ends(client, id, "completed");
   await client.jobs.update("misspelled", { payload: { url: `http://127.0.0.1:${appPort}/corrected` } });
   await ends(client, "misspelled", "completed");

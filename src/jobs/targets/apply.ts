@@ -13,8 +13,8 @@ import { requeueExecution } from "../apply/executions.ts";
 import { giveUpPlace, keepPlace } from "../keys/places-in-order.ts";
 
 /**
- * Hands back a run whose request was never sent, or that the leader lets wait after a 502 or 503. Returns false if it can't wait, so that
- * the attempt counts as a failure.
+ * Hands back a run whose request was never sent, or that a leader of 0.8.0 lets wait after a 502 or 503. Returns false if it can't wait,
+ * so that the attempt counts as a failure.
  */
 export function awaitTarget(state: State, slot: number, { text, cause, retryAtMs }: ResultCursor): boolean {
   const wasSent = cause === "unavailable" && supports(state, "defaultTargetWaits");

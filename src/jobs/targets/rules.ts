@@ -7,7 +7,8 @@ import { specOf, type Definition } from "../definition.ts";
 import type { State } from "../state.ts";
 import { findDefinition } from "../tables/definitionrows.ts";
 import { jobFlags } from "../tables/jobtable.ts";
-import { isAtMostOnce } from "../delivery.ts";
+import { runExpiresAtMs } from "../schedules/expiry.ts";
+import { countedAttempts } from "../workflows/rules.ts";
 import { targetLimits } from "../../limits/targets.ts";
 
 export function targetOfJob(state: State, job: number, revision = state.jobs.revision[job] as number): string {
@@ -56,10 +57,11 @@ export function waitLeftMs(state: State, slot: number): number {
   return targetWaitMs(state, state.live.job[slot] as number, state.classOfLive(slot)) - waitedMs(state, slot);
 }
 
-/** Whether the run waits after a 502 or 503. Its target may have acted each time, so `wait_for_target` doesn't prolong this. */
-export function waitsWhileUnavailable(state: State, slot: number): boolean {
-  if (!outlastsRestarts(state, state.live.job[slot] as number, state.classOfLive(slot)) || isAtMostOnce(state, slot)) return false;
-  return waitLeftMs(state, slot) > 0 && waitedMs(state, slot) < targetLimits.defaultWaitMs;
+/** After a 502 or 503, the target may have acted, so the attempt counts. The few that are left are spread over a restart's length. */
+export function restartPauseMs(state: State, slot: number): number {
+  if (!outlastsRestarts(state, state.live.job[slot] as number, state.classOfLive(slot))) return 0;
+  const pauseMs = countedAttempts(state, slot) <= 1 ? targetLimits.firstRestartPauseMs : targetLimits.lastRestartPauseMs;
+  return Math.min(pauseMs, (runExpiresAtMs(state, slot) - state.clockMs) / 2);
 }
 
 /** How many of the run's first attempts sent nothing. A row of state version 7 doesn't say, but then the run's losses tell. */
