@@ -21,7 +21,7 @@ export function stepFor(job: JobView, blocker: Blocker): string {
     return `${advice`job why ${blocker.jobId}`} shows what that job waits for; jobs in different queues don't wait for each other's turn`;
   }
   if (kind === "placement") return SEE_NODES;
-  return `\`pawl ${kind === "cluster_paused" ? "cluster resume" : `queue resume ${queueOf(job)}`}\` ends the pause`;
+  return `${kind === "cluster_paused" ? advice`cluster resume` : advice`queue resume ${queueOf(job)}`} ends the pause`;
 }
 
 /** The released types of `blocked_by` allow only these two reasons, so an earlier job's wait for a node counts as placement. */
