@@ -33,7 +33,9 @@ export type HostedAttempt = Omit<StepOptions, "host" | "signal" | "advise"> &
     readonly stepHost?: (() => StepHost) | undefined;
   };
 
-type Facts = { progress: string | undefined };
+const PROGRESS_DROPPED = `a progress value wasn't shown, because it isn't JSON of at most ${limits.progressMaxBytes} bytes`;
+
+type Facts = { progress: string | undefined; hasDroppedProgress: boolean };
 
 /**
  * Resolves only when the handler and its steps have really ended, even if that is long after its signal aborted. A success stands even
@@ -47,7 +49,7 @@ export async function runHandler(
 ): Promise<RunOutcome> {
   const advisor = new Advisor(host, worker);
   const { advise } = advisor;
-  const facts: Facts = { progress: undefined };
+  const facts: Facts = { progress: undefined, hasDroppedProgress: false };
   const stepHost = (): StepHost => {
     assert(host.stepHost !== undefined, "an attempt that uses steps has a step host");
     return host.stepHost();
@@ -96,9 +98,11 @@ function contextOf(
     heartbeat: () => host.heartbeat?.(),
     save: (value) => host.save?.(checkpointText(value)),
     progress(value) {
-      const text = (facts.progress = progressJson(value));
       host.heartbeat?.();
-      host.progress?.(text);
+      const text = orElse(() => progressJson(value), undefined);
+      if (text !== undefined) return host.progress?.((facts.progress = text));
+      if (!facts.hasDroppedProgress) advisor.advise(PROGRESS_DROPPED);
+      facts.hasDroppedProgress = true;
     },
     [SUPERVISE]: supervise,
     [WORKFLOW]: workflow,

@@ -71,7 +71,7 @@ export const cases: Readonly<Record<string, Case>> = {
   gives_up: { run: () => raise(new GiveUp("no")), ends: { error: /^failed: no$/ } },
   uncounted: { run: ({ attempt }) => attempt > 2 || raise(new Retry({ after: 1, count: false })), ends: { result: true, attempt: 3 } },
   checkpoint: { run: resumesFrom([HALF_EMOJI, RESERVED, DEEP]), ends: { result: [HALF_EMOJI, RESERVED, DEEP], attempt: 2 } },
-  large_progress: { run: ({ progress }) => progress("x".repeat(5_000)), ends: { error: /progress.* 5002 bytes/, attempt: 2 } },
+  large_progress: { run: ({ progress }) => progress("x".repeat(5_000)) ?? true, ends: { result: true } },
   steps: {
     async run({ step, sleep, attempt }) {
       const first = await step("first", () => attempt);

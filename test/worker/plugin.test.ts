@@ -44,8 +44,8 @@ test("a handler gets what it needs, and its lines are kept as output", async () 
   assert.equal(signal.aborted, false);
   assert.deepEqual([logger.warn, save, heartbeat].map((each) => typeof each), ["function", "function", "function"]);
   assert.equal(text("log"), "info half done\nerror odd\n");
-  assert.throws(() => progress("é".repeat(2_048)), { code: "too_large", field: "progress" });
-  assert.throws(() => progress(1n), { code: "invalid", field: "progress" });
+  for (const value of ["é".repeat(2_048), 1n]) progress(value);
+  assert.match(text("log"), /odd\nwarn a progress value wasn't shown.*\n$/);
 });
 
 test("what user code throws or rejects with fails its attempt", async () => {

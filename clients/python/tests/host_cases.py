@@ -68,7 +68,7 @@ CASES = {
     "gives_up": lambda _: throw(pawl.GiveUp("no")),
     "uncounted": lambda attempt: attempt.number > 2 or throw(pawl.Retry(after=0.001, count=False)),
     "checkpoint": checkpoint,
-    "large_progress": lambda attempt: attempt.progress("x" * 5000),
+    "large_progress": lambda attempt: attempt.progress("x" * 5000) or True,
     "steps": steps,
     "ends_at_timeout": stop_reason,
     "finishes_late": lambda attempt: attempt.cancelled or time.sleep(1.5) or "done",

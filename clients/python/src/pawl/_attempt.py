@@ -178,6 +178,7 @@ class Attempt:
         self._lock = threading.Lock()
         self._unsent: dict[str, Any] = {}
         self._last_progress: dict[str, Any] = {}
+        self._has_dropped_progress = False
         self._shown_step: tuple[str, float] | None = None
         self._must_repeat_step = False
         # The oldest step in flight, if the handler runs in another process.
@@ -327,8 +328,20 @@ class Attempt:
             self._unsent.update(checkpoint=copy, heartbeat=True)
 
     def progress(self, value: Any) -> None:
-        """Shows JSON of up to 4 KiB to whoever waits for the result, and on the dashboard. The newest value is sent once a second."""
-        copy = storable_copy(value, "progress")
+        """Shows JSON of up to 4 KiB to whoever waits for the result, and on the dashboard. The newest value is sent once a second.
+
+        Any other value isn't shown, and the first of them leaves a line in the output.
+        """
+        try:
+            copy = storable_copy(value, "progress")
+        except (TypeError, ValueError) as problem:
+            if self._has_dropped_progress:
+                return self.heartbeat()
+            self._has_dropped_progress = True
+            return self.log(f"warn a progress value wasn't shown: {problem}")
+        self._show_progress(copy)
+
+    def _show_progress(self, copy: Any) -> None:
         with self._lock:
             self._last_progress = {"progress": copy}
             self._unsent.update(progress=copy, heartbeat=True)

@@ -161,9 +161,9 @@ class _ForwardedAttempt(Attempt):
         super().save_checkpoint(value)
         self._child.tell(self, "call", "save_checkpoint", self._unsent.get("checkpoint"))
 
-    def progress(self, value: Any) -> None:
-        super().progress(value)
-        self._child.tell(self, "call", "progress", self._last_progress["progress"])
+    def _show_progress(self, copy: Any) -> None:
+        super()._show_progress(copy)
+        self._child.tell(self, "call", "progress", copy)
 
     def heartbeat(self) -> None:
         self._child.tell(self, "call", "heartbeat")

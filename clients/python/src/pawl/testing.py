@@ -257,10 +257,10 @@ class _WatchedAttempt(Attempt):
             if not verdict["stored"]:
                 self._stop("cancelled")
 
-    def progress(self, value: Any) -> None:
-        super().progress(value)
+    def _show_progress(self, copy: Any) -> None:
+        super()._show_progress(copy)
         if self._on_progress is not None:
-            self._on_progress(self._last_progress["progress"])
+            self._on_progress(copy)
 
 
 class _PipedCaller(Caller):
